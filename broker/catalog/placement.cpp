@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <numeric>
 
+#include "broker/base/check.h"
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/snapshot.h"
 
 namespace warren::catalog {
 
@@ -55,6 +57,16 @@ std::uint32_t initial_group_count(const Found& found, std::uint32_t reactors) {
   if (found.queue_groups < default_queue_groups || std::gcd(nodes, reactors) != 1)
     return found.queue_groups;
   return std::max(found.queue_groups, std::min(nodes * reactors, max_queue_groups));
+}
+
+// Groups are numbered without gaps, and are never removed.
+std::uint32_t bootstrap_group_count(const Snapshot& catalog) {
+  const std::uint32_t added = catalog.layout().added_groups;
+  std::uint32_t initial = 0;
+  while (catalog.group(GroupId(added + initial + 1)) != nullptr)
+    ++initial;
+  CHECK(initial > 0, "the cluster has no queue groups");
+  return initial;
 }
 
 bool is_queue_group(const Tables& tables, GroupId group) {

@@ -14,6 +14,8 @@
 
 namespace warren::catalog {
 
+class Snapshot;
+
 // Queues that a group takes before new ones spread to others: enough that a fanout to them is one
 // entry, few enough that one hot group does not hold a big installation.
 constexpr std::uint64_t group_fill_limit = 1024;
@@ -26,6 +28,10 @@ std::vector<GroupInfo> initial_groups(const std::vector<NodeInfo>& nodes, std::u
 
 // The number of queue groups to bootstrap from `spread_level` on, if each node has `reactors`.
 std::uint32_t initial_group_count(const Found& found, std::uint32_t reactors);
+
+// The queue groups that the cluster was bootstrapped with have the ids from 1 to this number.
+// REQUIRES: the cluster is bootstrapped.
+std::uint32_t bootstrap_group_count(const Snapshot& catalog);
 
 bool is_queue_group(const Tables& tables, GroupId group);
 

@@ -11,6 +11,7 @@
 
 #include "broker/catalog/account_ids.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/placement.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/server/request_budget.h"
@@ -135,7 +136,7 @@ awaitable<std::expected<FoundSessions, Response>> find_sessions(Context& context
       request.part.contains("vhost"),
       std::move(text)};
   const auto scan = std::make_shared<SessionScan>(*service, request.memory);
-  co_await scan->run(mqtt::mqtt_session_groups(*catalog), search, time_limit);
+  co_await scan->run(catalog::bootstrap_group_count(*catalog), search, time_limit);
   if (scan->lacks_memory()) co_return std::unexpected(out_of_memory());
   FoundSessions found = scan->take();
   co_await aside(context.inspector, [&] {

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "broker/base/check.h"
+#include "broker/catalog/placement.h"
 #include "broker/routing/stable_hash.h"
 
 namespace warren::mqtt {
@@ -14,19 +14,9 @@ MqttSessionKey mqtt_session_key(const catalog::Snapshot& catalog, std::string_vi
   return {std::string(vhost), info == nullptr ? CatalogIndex() : info->id, std::string(client_id)};
 }
 
-// Groups are numbered without gaps, and are never removed.
-std::uint32_t mqtt_session_groups(const catalog::Snapshot& catalog) {
-  const std::uint32_t added = catalog.layout().added_groups;
-  std::uint32_t initial = 0;
-  while (catalog.group(GroupId(added + initial + 1)) != nullptr)
-    ++initial;
-  CHECK(initial > 0, "the cluster has no queue groups");
-  return initial;
-}
-
 GroupId mqtt_session_group(const catalog::Snapshot& catalog, const MqttSessionKey& key) {
   const std::uint64_t hash = routing::stable_hash(key.client_id, routing::stable_hash(key.vhost));
-  return GroupId(1 + static_cast<std::uint32_t>(hash % mqtt_session_groups(catalog)));
+  return GroupId(1 + static_cast<std::uint32_t>(hash % catalog::bootstrap_group_count(catalog)));
 }
 
 }  // namespace warren::mqtt

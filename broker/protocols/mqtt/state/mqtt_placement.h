@@ -1,7 +1,6 @@
 // Finds the record of an MQTT session. Pure: any thread.
 #pragma once
 
-#include <cstdint>
 #include <string_view>
 
 #include "broker/catalog/snapshot.h"
@@ -12,9 +11,6 @@ namespace warren::mqtt {
 // If the vhost does not exist, a record with this key is soon dropped.
 MqttSessionKey mqtt_session_key(const catalog::Snapshot& catalog, std::string_view vhost,
                                 std::string_view client_id);
-
-// The records are in the groups from 1 to this number.
-std::uint32_t mqtt_session_groups(const catalog::Snapshot& catalog);
 
 // One of the groups that the cluster was bootstrapped with, so adding groups moves no record. The
 // choice is part of the stored format. REQUIRES: the cluster is bootstrapped.
