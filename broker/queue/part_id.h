@@ -15,8 +15,10 @@ enum class PartId : std::uint8_t {};
 constexpr PartId level_3_part{0};
 constexpr std::uint8_t level_3_command_bit = 0x80;
 
-// The stored offsets and consumer groups of streams. A restore that appends omits its items.
+// The stored offsets and consumer groups of streams, and the groups that consume topics. A restore
+// that appends omits their items.
 constexpr PartId log_consumer_part_id{3};
+constexpr PartId topic_group_part_id{4};
 // The start and end offsets of streams. A restore that appends omits its items too.
 constexpr PartId stream_bounds_part_id{7};
 // The cleaner of compacted topics. Its commands are applied by the machine.

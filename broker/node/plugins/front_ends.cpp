@@ -9,6 +9,7 @@
 #include "broker/net/websocket/upgrade.h"
 #include "broker/node/node_config.h"
 #include "broker/protocols/common/plugin_context.h"
+#include "broker/protocols/kafka/coordinator/group_worker.h"
 #include "broker/protocols/kafka/plugin.h"
 #include "broker/protocols/mqtt/plugin.h"
 #include "broker/protocols/mqtt/session/mqtt_worker.h"
@@ -34,7 +35,7 @@ constexpr PluginFrontEnd plugin_front_ends[] = {
     {&config::mqtt_plugin, mqtt::make_factory, mqtt::websocket_options, mqtt::part_definition},
     {&config::stomp_plugin, stomp::make_factory, stomp::websocket_options},
     {&config::stream_protocol_plugin, stream_protocol::make_factory, nullptr},
-    {&config::kafka_plugin, kafka::make_factory, nullptr},
+    {&config::kafka_plugin, kafka::make_factory, nullptr, kafka::part_definition},
 };
 
 constexpr const PluginFrontEnd* front_end_of(const config::Plugin& plugin) {

@@ -18,6 +18,7 @@ struct AssignedTopic {
   std::vector<std::int32_t> partitions;
 
   bool operator==(const AssignedTopic&) const = default;
+  static void fields(auto& self, auto& io) { io(self.topic, self.partitions); }
 };
 
 // The views point into `metadata`.

@@ -37,6 +37,9 @@ struct MemberDescription {
   std::string metadata, assignment;
 
   bool operator==(const MemberDescription&) const = default;
+  static void fields(auto& self, auto& io) {
+    io(self.id, self.instance_id, self.client_id, self.client_host, self.metadata, self.assignment);
+  }
 };
 
 struct CommittedOffset {
@@ -49,6 +52,10 @@ struct CommittedOffset {
   std::uint64_t committed_at_ms = 0;  // since the Unix epoch; a commit or a reset ignores it
 
   bool operator==(const CommittedOffset&) const = default;
+  static void fields(auto& self, auto& io) {
+    io(self.topic, self.partition, self.stream, self.offset, self.leader_epoch, self.metadata,
+       self.committed_at_ms);
+  }
 };
 
 // The lists of a GroupDescription that are filled.
@@ -72,6 +79,11 @@ struct GroupDescription {
   std::vector<CommittedOffset> offsets;    // by topic and partition
 
   bool operator==(const GroupDescription&) const = default;
+  static void fields(auto& self, auto& io) {
+    io(self.vhost, self.name, self.state, self.protocol_type, self.protocol, self.generation,
+       self.leader, self.member_count, self.rebalancing_ms, self.rebalances, self.members,
+       self.offsets);
+  }
 };
 
 }  // namespace warren::kafka

@@ -7,7 +7,7 @@
 
 namespace warren::kafka {
 
-constexpr queue::PartId group_part_id{4};
+constexpr queue::PartId group_part_id = queue::topic_group_part_id;
 constexpr std::string_view group_key_prefixes = "wx";
 
 }  // namespace warren::kafka

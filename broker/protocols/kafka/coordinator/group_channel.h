@@ -1,0 +1,80 @@
+// GroupChannel: one connection's path to the leaders that host Kafka's groups. A command that is
+// sent after the callback of another is never applied before it. Lives on one reactor. Callbacks
+// never run within a call, and not after the destructor; they may destroy the channel.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "broker/protocols/kafka/groups/group_command.h"
+#include "broker/runtime/timer.h"
+#include "broker/service/backend/definitions.h"
+#include "broker/service/backend/groups.h"
+#include "broker/service/callback_guard.h"
+
+namespace warren::kafka {
+
+// These belong to one reactor, and outlive their users.
+struct CoordinatorPorts {
+  runtime::Scheduler& reactor;
+  service::Groups& groups;
+  service::Definitions& definitions;
+};
+
+class GroupChannel final : private service::GroupSink {
+ public:
+  using OnOutcome = std::function<void(GroupOutcome)>;
+  using OnAnswer = std::function<void(const std::optional<Bytes>&)>;
+
+  // Longer than an election after a silent failure, and shorter than any usual session timeout.
+  static constexpr Milliseconds time_limit{3'000};
+
+  // Called after a command was refused that may have waited while this node was frozen or cut off.
+  // The requests behind it are as old, so the client's connection should be closed.
+  std::function<void()> on_stale_command;
+
+  explicit GroupChannel(const CoordinatorPorts& ports);
+  ~GroupChannel() override;
+
+  const catalog::Snapshot& catalog() const { return *ports_.definitions.catalog(); }
+  // Sets the command's last three fields, and resolves write conflicts. After the time limit, the
+  // error is coordinator_not_available, and the command may still be applied.
+  void send(GroupCommand command, OnOutcome done);
+  // `done` gets nothing if no leader has answered within `limit`.
+  void ask(GroupId host, std::string query, Milliseconds limit, OnAnswer done);
+
+ private:
+  struct Sent {
+    GroupId host;
+    GroupCommand command;
+    OnOutcome done;
+    BootTime deadline;
+  };
+  struct Asked {
+    OnAnswer done;
+    BootTime deadline;
+  };
+
+  void submit(std::uint64_t tag);
+  void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
+  void on_outcome(std::uint64_t tag, GroupOutcome outcome);
+  void on_answer(std::uint64_t tag, const std::optional<Bytes>& answer);
+  void check_for_delay(BootTime deadline);
+  void begin_call();
+  void expire();
+
+  const CoordinatorPorts ports_;
+  const std::uint64_t key_;
+  std::map<std::uint64_t, Sent> sent_;  // both by tag
+  std::map<std::uint64_t, Asked> asked_;
+  std::uint64_t last_tag_ = 0;
+  BootTime stale_until_{0};  // requests may have waited for a long time
+  runtime::Timer timer_;
+  service::CallbackGuard guard_;
+};
+
+}  // namespace warren::kafka

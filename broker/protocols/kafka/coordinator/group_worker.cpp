@@ -1,0 +1,44 @@
+#include "broker/protocols/kafka/coordinator/group_worker.h"
+
+#include <utility>
+#include <vector>
+
+#include "broker/protocols/kafka/groups/group_part.h"
+#include "broker/protocols/kafka/groups/group_part_id.h"
+#include "broker/protocols/kafka/groups/group_watch.h"
+
+namespace warren::kafka {
+
+namespace {
+
+// Leaders repeat their reports, so it ignores the outcomes.
+class GroupWorker final : public service::PartWorker, private service::GroupSink {
+ public:
+  explicit GroupWorker(service::Groups& groups) : groups_(groups) {}
+
+  void take(GroupId source, std::any work) override {
+    if (key_ == 0) key_ = groups_.open(this);
+    std::vector<queue::ClientCommand> commands;
+    for (const GroupCommand& command : std::any_cast<GroupWorkDue&>(work))
+      commands.emplace_back(
+          queue::PartCommand{{key_, ++last_tag_}, group_part_id, encode_group_command(command)});
+    groups_.submit(source, std::move(commands));
+  }
+
+ private:
+  void on_outcomes(std::span<const queue::CommandOutcome>) override {}
+
+  service::Groups& groups_;
+  std::uint64_t key_ = 0, last_tag_ = 0;
+};
+
+}  // namespace
+
+service::PartDefinition part_definition() {
+  return {GroupPart::type(),
+          [](const service::PartWorker::Ports& ports) -> std::unique_ptr<service::PartWorker> {
+            return std::make_unique<GroupWorker>(ports.groups);
+          }};
+}
+
+}  // namespace warren::kafka

@@ -1,0 +1,78 @@
+// Group: one of Kafka's groups, with its members and its offsets. It applies the commands that name
+// it. Owned by a GroupTable; pure. docs/internals/decisions/0054-kafka-groups.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/protocols/kafka/groups/group_limits.h"
+#include "broker/protocols/kafka/groups/membership.h"
+#include "broker/protocols/kafka/groups/offset_table.h"
+
+namespace warren::kafka {
+
+// Everything of a group but its offsets. A snapshot stores it as one part.
+struct GroupRecord {
+  GroupKey key;
+  // A catalog that has reached this index knows the group's vhost and all its streams.
+  CatalogIndex catalog_index;
+  std::uint64_t retention_ms = group_limits::default_retention_ms;
+  Membership membership;
+
+  static void fields(auto& self, auto& io) {
+    io(self.key, self.catalog_index, self.retention_ms, self.membership);
+  }
+};
+
+class Group {
+ public:
+  // Tools can still describe a group for this long after it has lost everything.
+  static constexpr std::uint64_t linger_ms = 600'000;
+
+  struct Applied {
+    GroupOutcome outcome{};
+    bool has_changed_record = false;
+    bool is_deleted = false;  // its table must erase it
+  };
+
+  // `changed` must outlive the group.
+  Group(std::uint64_t number, GroupRecord record, OffsetBlocks& changed);
+
+  // REQUIRES: the partitions in the command are not negative.
+  Applied apply(GroupCommand command, Change& change);
+  // Returns nothing if a sweep would remove nothing, or the catalog is too old to tell.
+  std::optional<group_action::Sweep> sweep_due(const catalog::Snapshot& catalog, Stamp now) const;
+
+  std::uint64_t number() const { return number_; }
+  const GroupRecord& record() const { return record_; }
+  const Membership& membership() const { return record_.membership; }
+  const OffsetTable& offsets() const { return offsets_; }
+  OffsetTable& offsets() { return offsets_; }
+  // An estimate that is equal on all replicas.
+  std::size_t memory_bytes() const { return record_bytes_ + offsets_.memory_bytes(); }
+
+ private:
+  struct Applier;
+
+  Applied commit(group_action::Commit commit, CatalogIndex catalog_index, Change& change);
+  ErrorCode check_offsets(const std::vector<TopicOffsets>& topics, CatalogIndex catalog_index,
+                          const Change& change) const;
+  ErrorCode delete_offsets(const group_action::DeleteOffsets& deletion, const Change& change);
+  ErrorCode check_deletion(const Change& change) const;
+  ErrorCode restore(group_action::Restore restore, CatalogIndex catalog_index, Change& change);
+  // Returns true if the whole group is to be removed.
+  bool sweep(const group_action::Sweep& sweep, Stamp now);
+  OffsetTable::Filter expired_at(Stamp now) const;
+  bool is_abandoned(Stamp now) const;
+  void measure_record();
+
+  const std::uint64_t number_;
+  GroupRecord record_;
+  OffsetTable offsets_;
+  std::size_t record_bytes_ = 0;
+};
+
+}  // namespace warren::kafka

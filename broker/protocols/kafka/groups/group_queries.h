@@ -1,0 +1,96 @@
+// The queries that the leader of a Raft group answers about the Kafka groups that it hosts, and
+// their answers. They are not stored. Plain values.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "broker/protocols/kafka/groups/consumer_protocol.h"
+#include "broker/protocols/kafka/groups/group_command.h"
+#include "broker/protocols/kafka/groups/group_description.h"
+
+namespace warren::kafka {
+
+struct JoinedMember {
+  MemberName name;
+  std::string metadata;
+
+  static void fields(auto& self, auto& io) { io(self.name, self.metadata); }
+};
+
+struct MemberAnswer {
+  ErrorCode error = ErrorCode::none;
+  bool is_pending = false;  // the member must ask again
+  // The rest is set for a join or a sync without an error.
+  std::int32_t generation = -1;
+  std::string protocol_type{}, protocol{};
+  std::string leader{}, former_leader{};
+  std::vector<JoinedMember> members{};  // only for the leader
+  std::string assignment{};
+
+  static void fields(auto& self, auto& io) {
+    io(self.error, self.is_pending, self.generation, self.protocol_type, self.protocol, self.leader,
+       self.former_leader, self.members, self.assignment);
+  }
+};
+
+struct MemberQuery {
+  // A join or a sync follows the outcome of its command, and waits for the other members.
+  enum class Kind : std::uint8_t { heartbeat, join, sync };
+
+  Kind kind = Kind::heartbeat;
+  GroupKey key;
+  MemberName member;
+  std::int32_t generation = 0;  // not for a join
+
+  static void fields(auto& self, auto& io) {
+    io(self.kind, self.key, self.member, self.generation);
+  }
+};
+
+// A position among the groups of a host, and among the offsets of one of them.
+struct ListCursor {
+  GroupKey key;
+  // Unless this is empty, the previous page has the group's members and its earlier offsets.
+  std::string topic{};
+  std::int32_t partition = 0;
+
+  static void fields(auto& self, auto& io) { io(self.key, self.topic, self.partition); }
+};
+
+struct ListedGroup {
+  GroupDescription description;
+  CatalogIndex vhost_id, catalog_index;  // see GroupRecord
+
+  static void fields(auto& self, auto& io) {
+    io(self.description, self.vhost_id, self.catalog_index);
+  }
+};
+
+struct GroupPage {
+  std::vector<ListedGroup> groups;
+  std::optional<ListCursor> next;
+
+  static void fields(auto& self, auto& io) { io(self.groups, self.next); }
+};
+
+struct ListQuery {
+  enum class Scope : std::uint8_t { one_group, one_vhost, all };
+
+  Scope scope = Scope::all;
+  ListCursor from{};
+  GroupDetail detail{};
+  // If set, other offsets are left out. Topics and partitions are sorted and distinct.
+  std::optional<std::vector<AssignedTopic>> wanted{};
+
+  static void fields(auto& self, auto& io) {
+    io(self.scope, self.from, self.detail.members, self.detail.offsets, self.wanted);
+  }
+};
+
+using GroupQuery = std::variant<MemberQuery, ListQuery>;
+
+}  // namespace warren::kafka

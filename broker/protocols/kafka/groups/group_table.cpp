@@ -1,0 +1,206 @@
+// The keys of a snapshot, whose values field_codec.h encodes:
+//
+//   w                                             the counter
+//   w | group u64                                 a GroupRecord
+//   x | group u64 | kind u8 | block u32 | topic   StoredOffsets by their partitions
+//
+// Committed offsets have the kind 0. The others are free for the pending offsets of transactions.
+#include "broker/protocols/kafka/groups/group_table.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "broker/protocols/kafka/groups/field_codec.h"
+#include "broker/protocols/kafka/groups/group_part_id.h"
+#include "broker/routing/hash.h"
+
+namespace warren::kafka {
+
+namespace {
+
+constexpr char group_record_prefix = group_key_prefixes[0];
+constexpr char offset_block_prefix = group_key_prefixes[1];
+constexpr std::uint8_t committed_offsets_kind = 0;
+
+bool is_storable(const PartitionOffset& offset) {
+  return offset.partition >= 0 && offset.stream &&
+         offset.metadata.size() <= group_limits::offset_metadata_bytes;
+}
+
+bool is_well_formed(const GroupAction& action) {
+  if (const auto* restore = std::get_if<group_action::Restore>(&action))
+    return is_storable(restore->offset);
+  if (const auto* join = std::get_if<group_action::Join>(&action))
+    return !join->member.id.empty() && join->protocols.size() <= group_limits::protocols;
+  const auto* commit = std::get_if<group_action::Commit>(&action);
+  if (commit == nullptr) return true;
+  return !commit->topics.empty() && std::ranges::all_of(commit->topics, [](const auto& topic) {
+    return !topic.partitions.empty() && std::ranges::all_of(topic.partitions, is_storable);
+  });
+}
+
+bool creates_group(const GroupAction& action) {
+  if (const auto* join = std::get_if<group_action::Join>(&action)) return join->is_new;
+  if (const auto* commit = std::get_if<group_action::Commit>(&action))
+    return commit->generation < 0;
+  return std::holds_alternative<group_action::Restore>(action);
+}
+
+ErrorCode error_without_group(const GroupAction& action) {
+  const bool names_member = std::holds_alternative<group_action::Join>(action) ||
+                            std::holds_alternative<group_action::Sync>(action) ||
+                            std::holds_alternative<group_action::Leave>(action);
+  return names_member ? ErrorCode::unknown_member_id : ErrorCode::group_id_not_found;
+}
+
+// The commands of one session keep their order, but those of two incarnations of a node do not.
+std::uint64_t writer_id(SessionId session, std::uint64_t connection) {
+  const std::uint64_t node = routing::hash_mix(session.node.value, 0);
+  return routing::hash_mix(connection, routing::hash_mix(session.incarnation.value, node));
+}
+
+}  // namespace
+
+GroupOutcome GroupTable::apply(GroupCommand command, Term term,
+                               const queue_group::PartContext& context) {
+  if (std::holds_alternative<group_action::Barrier>(command.action)) return {};
+  if (!is_well_formed(command.action)) return {ErrorCode::invalid_request};
+  const auto* timeouts = std::get_if<group_action::TimeOut>(&command.action);
+  if (timeouts != nullptr && timeouts->term != term) return {ErrorCode::not_coordinator};
+  const auto found = by_key_.find(command.key);
+  const bool is_new = found == by_key_.end();
+  if (is_new && !creates_group(command.action)) return {error_without_group(command.action)};
+  Group& group = is_new ? create(command, context.now) : *found->second;
+  const auto [outcome, has_changed_record, is_deleted] =
+      apply_to(group, std::move(command), context);
+  if (has_changed_record || is_new || is_deleted) {
+    changed_records_.insert(group.number());
+    context.changes.insert(context.changes.end(), {group.number(), whole_group});
+  }
+  if (is_deleted || (is_new && outcome.error != ErrorCode::none &&
+                     outcome.error != ErrorCode::member_id_required))
+    erase(group);
+  return outcome.error == write_conflict ? GroupOutcome{write_conflict, counter_} : outcome;
+}
+
+Group::Applied GroupTable::apply_to(Group& group, GroupCommand command,
+                                    const queue_group::PartContext& context) {
+  Change change{
+      .now = context.now,
+      .counter = counter_,
+      .writer = writer_id(context.session, command.connection),
+      .seen = command.seen,
+      .room_bytes = group_limits::host_bytes - std::min(bytes_, group_limits::host_bytes)};
+  bytes_ -= group.memory_bytes();
+  const Group::Applied applied = group.apply(std::move(command), change);
+  bytes_ += group.memory_bytes();
+  for (const std::uint64_t member : change.renewed)
+    context.changes.insert(context.changes.end(), {group.number(), member});
+  return applied;
+}
+
+const Group* GroupTable::find(const GroupKey& key) const {
+  const auto found = by_key_.find(key);
+  return found == by_key_.end() ? nullptr : found->second;
+}
+
+Group& GroupTable::insert(std::uint64_t number, GroupRecord record) {
+  Group& group =
+      by_number_.try_emplace(number, number, std::move(record), changed_blocks_).first->second;
+  by_key_.emplace(group.record().key, &group);
+  bytes_ += group.memory_bytes();
+  return group;
+}
+
+Group& GroupTable::create(const GroupCommand& command, Stamp now) {
+  return insert(
+      ++counter_,
+      {.key = command.key, .catalog_index = command.catalog_index, .membership = Membership(now)});
+}
+
+void GroupTable::erase(Group& group) {
+  group.offsets().add_blocks(changed_blocks_);
+  bytes_ -= group.memory_bytes();
+  by_key_.erase(group.record().key);
+  by_number_.erase(group.number());
+}
+
+StatePart GroupTable::counter_part() const {
+  return {std::string(1, group_record_prefix), encode_fields(counter_)};
+}
+
+StatePart GroupTable::record_part(std::uint64_t number) const {
+  ByteWriter key(std::string(1, group_record_prefix));
+  key.u64_be(number);
+  const auto group = by_number_.find(number);
+  if (group == by_number_.end()) return {key.take(), std::nullopt};
+  return {key.take(), encode_fields(group->second.record())};
+}
+
+StatePart GroupTable::block_part(const OffsetBlock& block) const {
+  ByteWriter key(std::string(1, offset_block_prefix));
+  key.u64_be(block.group);
+  key.u8(committed_offsets_kind);
+  key.u32_be(static_cast<std::uint32_t>(block.index));
+  key.raw(block.topic);
+  const auto group = by_number_.find(block.group);
+  if (group == by_number_.end()) return {key.take(), std::nullopt};
+  return {key.take(), group->second.offsets().encode(block)};
+}
+
+void GroupTable::snapshot(std::vector<StatePart>& parts) const {
+  if (counter_ != 0) parts.push_back(counter_part());
+  OffsetBlocks blocks;
+  for (const auto& [number, group] : by_number_) {
+    parts.push_back(record_part(number));
+    group.offsets().add_blocks(blocks);
+  }
+  for (const OffsetBlock& block : blocks)
+    parts.push_back(block_part(block));
+}
+
+void GroupTable::take_changes(bool everything, std::vector<StatePart>& parts) {
+  const auto add = [&](StatePart part) {
+    if (!everything || !part.octets) parts.push_back(std::move(part));
+  };
+  if (std::exchange(saved_counter_, counter_) != counter_) add(counter_part());
+  for (const std::uint64_t number : std::exchange(changed_records_, {}))
+    add(record_part(number));
+  for (const OffsetBlock& block : std::exchange(changed_blocks_, {})) {
+    add(block_part(block));
+    if (const auto group = by_number_.find(block.group); group != by_number_.end())
+      group->second.offsets().on_saved(block);
+  }
+  if (everything) snapshot(parts);
+}
+
+// The keys come in their order, so the counter precedes the records, and those their offsets.
+bool GroupTable::restore(std::string_view key, std::string_view bytes) {
+  ByteReader in(key);
+  const bool is_block = in.u8() == offset_block_prefix;
+  if (!is_block && in.at_end()) {
+    saved_counter_ = counter_ = decode_fields<std::uint64_t>(bytes).value_or(0);
+    return counter_ != 0;
+  }
+  const std::uint64_t number = in.u64_be();
+  const auto group = by_number_.find(number);
+  if (!is_block) {
+    auto record = decode_fields<GroupRecord>(bytes);
+    if (!in.ok() || !in.at_end() || number > counter_ || group != by_number_.end() || !record ||
+        !record->membership.is_valid() || by_key_.contains(record->key))
+      return false;
+    insert(number, *std::move(record));
+    return true;
+  }
+  const bool is_committed = in.u8() == committed_offsets_kind;
+  const auto index = static_cast<std::int32_t>(in.u32_be());
+  if (!in.ok() || !is_committed || group == by_number_.end()) return false;
+  bytes_ -= group->second.memory_bytes();
+  const bool is_intact =
+      group->second.offsets().restore({number, std::string(in.rest()), index}, bytes);
+  bytes_ += group->second.memory_bytes();
+  return is_intact;
+}
+
+}  // namespace warren::kafka
