@@ -34,10 +34,10 @@ std::optional<queue::RestoreCommand> restore_command(
   const std::uint64_t now = runtime::wall_ms_now();
   for (const service::PartDefinition& part : parts) {
     if (part.type.id != state.part) continue;
-    if (target != nullptr)
-      return queue::RestoreCommand{target->group, queue::restore_to_queue(state, target->id, now)};
     if (part.type.restore_to_vhost != nullptr)
       return part.type.restore_to_vhost(state, catalog, now);
+    if (target != nullptr)
+      return queue::RestoreCommand{target->group, queue::restore_to_queue(state, target->id, now)};
   }
   return std::nullopt;
 }

@@ -41,8 +41,8 @@ struct PartType {
   // command is well-formed. Leaders refuse the others, because older replicas would ignore the
   // whole batch.
   bool (*is_level_3_command)(std::string_view payload) = nullptr;
-  // Chooses the group and the command for an item of a backup that belongs to a vhost, which
-  // exists. Returns nothing if the item is malformed.
+  // If set, it chooses the group and the command for each of the part's items in a backup. The
+  // item's vhost exists, and so does its queue if it has one. Returns nothing if it is malformed.
   std::optional<queue::RestoreCommand> (*restore_to_vhost)(const queue::SavedState& state,
                                                            const catalog::Snapshot& catalog,
                                                            std::uint64_t wall_ms) = nullptr;

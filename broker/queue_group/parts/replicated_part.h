@@ -32,9 +32,10 @@ struct PartContext {
 
 struct PartBackupPage {
   // A restore passes each item to this part in the queue's new group, unless it omits that queue.
-  // An item without a queue belongs to a vhost, and goes to PartType::restore_to_vhost.
+  // With PartType::restore_to_vhost, the queue may be in any group, and an item without a queue
+  // belongs to its vhost.
   struct Item {
-    QueueId queue;  // of this group
+    QueueId queue;
     std::string bytes;
     std::string vhost{};
   };

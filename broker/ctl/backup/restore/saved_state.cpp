@@ -34,8 +34,9 @@ struct StateScope {
         incomplete_queues.contains(state.queue.value))
       return false;
     // Appended messages get new offsets.
-    const bool has_offsets =
-        state.part == queue::log_consumer_part_id || state.part == queue::stream_bounds_part_id;
+    const bool has_offsets = state.part == queue::log_consumer_part_id ||
+                             state.part == queue::topic_group_part_id ||
+                             state.part == queue::stream_bounds_part_id;
     if (to->second.has_messages && has_offsets) return false;
     state.vhost = to->second.vhost;
     state.queue_name = to->second.name;
@@ -113,7 +114,7 @@ Checked<std::vector<std::string>> restore_saved_state(const Options& options, co
   if (!refused) return std::unexpected(refused.error());
   if (*refused > 0)
     clauses.push_back(fmt::format(
-        "the cluster refused the state of {} sessions, probably because it has too many",
+        "the cluster refused the state of {} sessions or offsets, probably because it has too many",
         *refused));
   return clauses;
 }
