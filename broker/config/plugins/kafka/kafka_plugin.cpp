@@ -52,6 +52,16 @@ std::vector<Setting> kafka_rows() {
        hour_ms * 24 * 3650},
 
       // Groups.
+      {"kafka.group_initial_rebalance_delay", Unit::milliseconds, &S::kafka_group_initial_delay,
+       "How long an empty group waits for further members before its first assignment", 0, hour_ms},
+      {"kafka.group_min_session_timeout", Unit::milliseconds, &S::kafka_group_min_session_timeout,
+       "The shortest session timeout that a group's member may ask for", 1, 24 * hour_ms},
+      {"kafka.group_max_session_timeout", Unit::milliseconds, &S::kafka_group_max_session_timeout,
+       "The longest session timeout that a group's member may ask for", 1, 24 * hour_ms},
+      {"kafka.offsets_retention", Unit::milliseconds, &S::kafka_offsets_retention,
+       "How long a group without members keeps its offsets. A change reaches a group at its next "
+       "join or commit",
+       60'000, hour_ms * 24 * 3650},
   };
 }
 

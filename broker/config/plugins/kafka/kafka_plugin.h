@@ -35,6 +35,10 @@ struct KafkaSettings {
   Milliseconds kafka_default_retention{604'800'000};  // 0: no limit
 
   // Groups.
+  Milliseconds kafka_group_initial_delay{3'000};
+  Milliseconds kafka_group_min_session_timeout{6'000};
+  Milliseconds kafka_group_max_session_timeout{1'800'000};
+  Milliseconds kafka_offsets_retention{7 * 24 * 3'600'000};
 };
 
 std::vector<Setting> kafka_rows();

@@ -26,6 +26,9 @@
 #include "broker/protocols/kafka/codec/messages/delete_records.h"
 
 // Groups.
+#include "broker/protocols/kafka/codec/messages/group_members.h"
+#include "broker/protocols/kafka/codec/messages/group_offsets.h"
+#include "broker/protocols/kafka/codec/messages/group_tools.h"
 
 namespace warren::kafka {
 
@@ -56,6 +59,9 @@ void for_each_request(auto visit) {
   visit_requests<DeleteRecordsRequest>(visit);
 
   // Groups.
+  visit_requests<FindCoordinatorRequest, JoinGroupRequest, SyncGroupRequest, HeartbeatRequest,
+                 LeaveGroupRequest, OffsetCommitRequest, OffsetFetchRequest, OffsetDeleteRequest,
+                 DescribeGroupsRequest, ListGroupsRequest, DeleteGroupsRequest>(visit);
 }
 
 }  // namespace warren::kafka
