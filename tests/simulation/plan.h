@@ -68,6 +68,7 @@ struct Plan {
   bool moves_queues = false;    // see MovingQueues. REQUIRES: two groups, no forced recovery
   bool uses_logs = false;       // see LogClients
   bool compacts_topic = false;  // see CompactedTopic
+  bool uses_groups = false;     // see GroupClients. REQUIRES: no forced recovery
   bool atomic_clients = false;
   bool mqtt_devices = false;
   bool mqtt_subscribers = false;  // REQUIRES: mqtt_devices, and no atomic_clients

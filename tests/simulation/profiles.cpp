@@ -368,6 +368,22 @@ Profiles compaction_profiles() {
             "restart with a cleaned topic", "compacted topic became clean"}}};
 }
 
+Profiles group_profiles() {
+  using enum Fault;
+  return {{"groups",
+           {.nodes = 3,
+            .groups = 1,
+            .queues = {QueueKind::plain},
+            .publishers = 0,
+            .uses_groups = true,
+            .warm_up = 3s,
+            .storm = 8s,
+            .faults = {isolate, isolate, isolate, crash, crash_all, hand_over, reset_streams}},
+           {"group member assigned", "group member timed out", "commit of a superseded member",
+            "static member replaced without a rebalance",
+            "commit overtaken while its node was cut off"}}};
+}
+
 Profiles drill_profiles() {
   const auto drill = [](std::string_view name, Drill which, std::string_view rare_case) {
     Plan plan = quiet_plan(Scenario::none);
@@ -403,7 +419,7 @@ const std::vector<Profile>& profiles() {
     for (const Profiles& part :
          {fault_profiles(), queue_profiles(), order_profiles(), transaction_profiles(),
           mqtt_profiles(), disk_profiles(), membership_profiles(), move_profiles(), log_profiles(),
-          compaction_profiles(), drill_profiles()})
+          compaction_profiles(), group_profiles(), drill_profiles()})
       joined.insert(joined.end(), part.begin(), part.end());
     return joined;
   }();
@@ -440,6 +456,7 @@ Plan mixed_plan(std::uint64_t seed) {
   plan.edits_messages = seed % 13 == 5 || seed % 13 == 8;
   plan.uses_logs = seed % 17 == 2;
   plan.compacts_topic = seed % 37 == 11;
+  plan.uses_groups = seed % 23 == 5 && !plan.changes_members;
   plan.moves_queues = seed % 41 == 9 && !plan.changes_members;
   if (plan.moves_queues) plan.groups = 3;
   return plan;

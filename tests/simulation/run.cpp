@@ -15,6 +15,7 @@
 #include "tests/simulation/clients/workload.h"
 #include "tests/simulation/cluster.h"
 #include "tests/simulation/disk_faults.h"
+#include "tests/simulation/groups/group_clients.h"
 #include "tests/simulation/hanging_reads.h"
 #include "tests/simulation/log/compaction/compacted_topic.h"
 #include "tests/simulation/log/log_clients.h"
@@ -48,6 +49,7 @@ class Run {
     if (plan_.moves_queues) moving_queues_.start();
     if (plan_.uses_logs) log_clients_.start();
     if (plan_.compacts_topic) compacted_topic_.start();
+    if (plan_.uses_groups) group_clients_.start();
     if (plan_.atomic_clients) atomic_clients_.start();
     if (plan_.mqtt_devices) mqtt_clients_.start();
     wait(plan_.warm_up);
@@ -419,6 +421,7 @@ class Run {
     moving_queues_.finish();
     log_clients_.finish();
     compacted_topic_.finish();
+    group_clients_.finish();
     atomic_clients_.finish();
     mqtt_clients_.finish();
     const BootTime began = world_.now();
@@ -506,6 +509,7 @@ class Run {
   MovingQueues moving_queues_{cluster_};
   LogClients log_clients_{cluster_};
   CompactedTopic compacted_topic_{cluster_};
+  GroupClients group_clients_{cluster_};
   AtomicClients atomic_clients_{cluster_};
   MqttClients mqtt_clients_{cluster_};
   FailoverDrills drills_{cluster_};
