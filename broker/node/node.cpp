@@ -385,7 +385,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
       auth_outages_of(settings_, *login_chains_),
       [this] {
         return with_cleaner_notice(find_notices(settings_, health_.revocation_lists()), settings_,
-                                   health_);
+                                   health_.cleaner()->read());
       },
       inspect::age_limits_of(settings_), [this] { inspector_->recorder().reset(); }});
   bootstrap_ =

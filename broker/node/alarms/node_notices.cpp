@@ -25,4 +25,17 @@ std::vector<inspect::NodeNotice> find_notices(const config::Settings& settings,
   return notices;
 }
 
+std::vector<inspect::NodeNotice> with_cleaner_notice(std::vector<inspect::NodeNotice> notices,
+                                                     const config::Settings& settings,
+                                                     const metrics::CleanerReading& cleaner) {
+  if (cleaner.stuck_streams == 0) return notices;
+  const std::string others = cleaner.stuck_streams == 1
+                                 ? ""
+                                 : fmt::format(". {} streams are stuck", cleaner.stuck_streams);
+  notices.push_back(
+      {settings.node_name, "cleaner_stuck", cleaner.problem + others,
+       "Resolve that, or the topic keeps growing. The cleaner tries again by itself"});
+  return notices;
+}
+
 }  // namespace warren

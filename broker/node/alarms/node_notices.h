@@ -7,10 +7,16 @@
 #include "broker/config/settings.h"
 #include "broker/inspect/listings.h"
 #include "broker/inspect/survey.h"
+#include "broker/metrics/cleaner_meter.h"
 
 namespace warren {
 
 std::vector<inspect::NodeNotice> find_notices(const config::Settings& settings,
                                               const std::vector<inspect::RevocationList>& lists);
+
+// Adds a notice if the cleaner is stuck. Only `warrenctl diagnose` reports it.
+std::vector<inspect::NodeNotice> with_cleaner_notice(std::vector<inspect::NodeNotice> notices,
+                                                     const config::Settings& settings,
+                                                     const metrics::CleanerReading& cleaner);
 
 }  // namespace warren

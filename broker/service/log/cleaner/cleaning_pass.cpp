@@ -27,8 +27,8 @@ records::RowView row_view_of(const StoredRow& stored, std::string& buffer) {
 
 std::unexpected<Error> unreadable_batch(const log::Row& row, const Error& error) {
   return fail(ReplyCode::internal_error,
-              fmt::format("its batch at offset {} is damaged ({}). Delete the records up to that "
-                          "offset, or restore a backup",
+              fmt::format("its batch at offset {} is damaged ({}). Restore a backup, or delete "
+                          "the records up to there with cleanup.policy=compact,delete",
                           row.offset, error.text));
 }
 
