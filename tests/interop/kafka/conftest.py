@@ -13,6 +13,9 @@ from kafka_cluster import KafkaCluster
 from kafka_peer import KafkaPeer
 
 SETTINGS = [
+    "warren.cleaner_interval_ms=50",
+    "warren.cleaner_memory_bytes=4096",
+    "warren.cleaner_bytes_per_second=4000000",
     "kafka.diagnose.rebalancing_ms=200",
     "kafka.advertised_host=127.0.0.1",
 ]
