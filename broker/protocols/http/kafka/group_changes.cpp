@@ -33,11 +33,11 @@
 #include "broker/protocols/http/visibility.h"
 #include "broker/protocols/http/warning.h"
 #include "broker/protocols/kafka/coordinator/group_admin.h"
+#include "broker/protocols/kafka/handlers/fetch/time_search.h"
 #include "broker/protocols/kafka/monitoring/reset_target.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/audit/actions.h"
 #include "broker/service/audit/audit_log.h"
-#include "broker/service/log/log.h"
 
 namespace warren::http {
 
@@ -47,7 +47,7 @@ namespace json = boost::json;
 using boost::asio::awaitable;
 using GroupOffsets = std::vector<kafka::CommittedOffset>;
 
-constexpr std::size_t parallel_time_lookups = 64;
+constexpr std::size_t parallel_time_lookups = 16;  // each may hold a batch in memory
 
 struct GroupReset {
   std::string to;  // as it was given
@@ -131,7 +131,7 @@ awaitable<std::optional<Response>> refuse_group_access(const catalog::Snapshot& 
                                        name));
 }
 
-// Sets each offset to that of the first batch which has a record with that time or a later one.
+// Sets each offset to that of the first record with that time or a later one, or else to -1.
 awaitable<Result<void>> find_time_in_partitions(service::ReactorContext& node,
                                                 std::span<kafka::CommittedOffset> offsets,
                                                 std::uint64_t time_ms) {
@@ -144,13 +144,15 @@ awaitable<Result<void>> find_time_in_partitions(service::ReactorContext& node,
     const Result<void> found = co_await await_done<void>([&](Done<void> done) {
       const auto lookups = std::make_shared<Lookups>(Lookups{some.size()});
       for (kafka::CommittedOffset& one : some)
-        node.log().find_time(one.stream, time_ms, [&one, lookups, done](Result<Ordinal> offset) {
-          if (offset)
-            one.offset = static_cast<std::int64_t>(offset->value);
-          else
-            lookups->result = std::unexpected(offset.error());
-          if (--lookups->missing == 0) done(lookups->result);
-        });
+        kafka::find_record_by_time(
+            node, one.stream, time_ms,
+            [&one, lookups, done](const Result<std::optional<service::TimedOffset>>& record) {
+              if (!record)
+                lookups->result = std::unexpected(record.error());
+              else
+                one.offset = *record ? static_cast<std::int64_t>((*record)->offset.value) : -1;
+              if (--lookups->missing == 0) done(lookups->result);
+            });
     });
     if (!found) co_return found;
   }
@@ -167,16 +169,17 @@ awaitable<std::expected<ResetPlan, Response>> plan_group_reset(Context& context,
                                                                const GroupOffsets& old,
                                                                kafka::ResetTarget target) {
   ResetPlan plan{old};
-  const bool is_time = target.kind == kafka::ResetTarget::Kind::time;
-  if (is_time)
-    if (const auto found = co_await find_time_in_partitions(node, plan.offsets, target.value);
-        !found)
-      co_return std::unexpected(refusal(found.error()));
   std::vector<QueueId> streams;
   streams.reserve(old.size());
   for (const kafka::CommittedOffset& one : old)
     streams.push_back(one.stream);
+  // The ends are read first, so that a record which arrives after the lookup is not skipped.
   const auto states = co_await partition_states(context, std::move(streams));
+  const bool is_time = target.kind == kafka::ResetTarget::Kind::time;
+  if (is_time) {
+    const auto found = co_await find_time_in_partitions(node, plan.offsets, target.value);
+    if (!found) co_return std::unexpected(refusal(found.error()));
+  }
   for (std::size_t i = 0; i < old.size(); ++i) {
     kafka::CommittedOffset& one = plan.offsets[i];
     const inspect::LogState* state = kafka::find_state(states, one.stream);
@@ -186,8 +189,9 @@ awaitable<std::expected<ResetPlan, Response>> plan_group_reset(Context& context,
            fmt::format(
                "the leader of partition {} of topic '{}' does not answer; nothing was reset",
                one.partition, one.topic)}));
-    const std::uint64_t offset = std::clamp(
-        is_time ? static_cast<std::uint64_t>(one.offset) : target.value, state->first, state->end);
+    std::uint64_t wanted = target.value;
+    if (is_time) wanted = one.offset < 0 ? state->end : static_cast<std::uint64_t>(one.offset);
+    const std::uint64_t offset = std::clamp(wanted, state->first, state->end);
     one.offset = static_cast<std::int64_t>(offset);
     plan.rows.push_back(
         json::object{{"topic", one.topic},
