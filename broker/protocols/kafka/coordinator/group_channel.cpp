@@ -101,8 +101,7 @@ void GroupChannel::on_answer(std::uint64_t tag, const std::optional<Bytes>& answ
 // A node that was frozen or cut off for more than a moment has lost its routing lease. Its client
 // may have given up not only this request, but also those that it has sent behind it.
 void GroupChannel::check_for_delay(BootTime deadline) {
-  const BootTime now = ports_.reactor.now();
-  if (deadline <= now || !ports_.definitions.may_route()) stale_until_ = now + time_limit;
+  if (deadline <= ports_.reactor.now() || !ports_.definitions.may_route()) on_delay();
 }
 
 void GroupChannel::begin_call() {

@@ -16,13 +16,20 @@ namespace {
 
 struct ConnectionCoordinator final : ConnectionPart {
   explicit ConnectionCoordinator(ConnectionContext& context)
-      : coordinator(coordinator_ports(context)) {
+      : coordinator(coordinator_ports(context)), ran_at(context.node().reactor().now()) {
     coordinator.channel().on_stale_command = [&context] {
       context.fail("its requests for a group were delayed, and could undo newer ones");
     };
   }
 
+  // Another reactor may renew the routing lease before this one reads its sockets after a freeze.
+  void on_tick(BootTime now) override {
+    if (now - std::exchange(ran_at, now) > frozen_after) coordinator.channel().on_delay();
+  }
+
+  static constexpr Milliseconds frozen_after{2'000};
   Coordinator coordinator;
+  BootTime ran_at;
 };
 
 ErrorCode group_verdict_error(Verdict verdict, ErrorCode denial) {
@@ -70,7 +77,9 @@ CoordinatorPorts coordinator_ports(const ConnectionContext& context) {
 }
 
 Coordinator& coordinator_of(ConnectionContext& context) {
-  return context.part<ConnectionCoordinator>().coordinator;
+  auto& part = context.part<ConnectionCoordinator>();
+  part.on_tick(context.node().reactor().now());
+  return part.coordinator;
 }
 
 GroupKey group_key(const ConnectionContext& context, std::string_view name) {
