@@ -46,7 +46,8 @@ void StreamCalls::remove(QueueId stream, std::string_view producer, Done<bool> d
 void StreamCalls::trim(const queue::StreamTrim& trim, Done<Ordinal> done) {
   submit(trim.stream, {{}, queue::stream_bounds_part_id, trim.encode()},
          [done = std::move(done)](const Result<std::uint64_t>& start) {
-           done(start.transform([](std::uint64_t offset) { return Ordinal(offset); }));
+           if (!start) return done(std::unexpected(start.error()));
+           done(Ordinal(*start));
          });
 }
 
