@@ -116,7 +116,7 @@ std::vector<GroupPartition> partitions_of_group(const catalog::Snapshot& catalog
   return rows;
 }
 
-json::object group_partition_json(const GroupPartition& row, kafka::PartitionStates states) {
+json::object group_partition_json(const GroupPartition& row, kafka::StreamStates states) {
   json::object out{{"topic", row.topic}, {"partition", row.partition}, {"behind", false}};
   for (const char* name : {"offset", "committed_at", "metadata", "first_offset", "end_offset",
                            "lag", "member", "client_id", "host"})

@@ -49,7 +49,7 @@ std::string_view cleanup_policy_of(const catalog::TopicSettings& settings) {
   return settings.deletes ? "compact,delete" : "compact";
 }
 
-json::object kafka_topic_json(const catalog::Topic& topic, kafka::PartitionStates states) {
+json::object kafka_topic_json(const catalog::Topic& topic, kafka::StreamStates states) {
   std::uint64_t records = 0, bytes = 0, unknown = 0;
   for (const catalog::QueueInfo* stream : topic.streams()) {
     const inspect::LogState* state = kafka::find_state(states, stream->id);
@@ -70,7 +70,7 @@ json::object kafka_topic_json(const catalog::Topic& topic, kafka::PartitionState
 
 // A partition whose stream was deleted keeps its number, and has no other value.
 json::object kafka_partition_json(const catalog::Topic& topic, std::uint32_t number,
-                                  kafka::PartitionStates states) {
+                                  kafka::StreamStates states) {
   json::object out{{"vhost", topic.vhost()}, {"partition", number}};
   for (const char* name :
        {"stream", "leader", "epoch", "first_offset", "end_offset", "records", "bytes"})

@@ -5,7 +5,7 @@
 
 namespace warren::kafka {
 
-const inspect::LogState* find_state(PartitionStates states, QueueId stream) {
+const inspect::LogState* find_state(StreamStates states, QueueId stream) {
   const auto found = std::ranges::lower_bound(states, stream, {}, &inspect::LogState::stream);
   return found != states.end() && found->stream == stream ? &*found : nullptr;
 }
@@ -20,7 +20,7 @@ std::vector<QueueId> committed_streams(std::span<const GroupDescription> groups)
   return streams;
 }
 
-std::vector<TopicLag> topic_lags(const GroupDescription& group, PartitionStates states) {
+std::vector<TopicLag> topic_lags(const GroupDescription& group, StreamStates states) {
   std::vector<TopicLag> lags;
   std::uint64_t reportable = 0;
   for (const CommittedOffset& offset : group.offsets) {
@@ -52,7 +52,7 @@ std::optional<std::uint64_t> total_lag(std::span<const TopicLag> lags) {
 }
 
 std::vector<GroupSummary> summarize_groups(std::vector<GroupDescription> groups,
-                                           PartitionStates states) {
+                                           StreamStates states) {
   std::vector<GroupSummary> summaries;
   summaries.reserve(groups.size());
   for (GroupDescription& group : groups) {

@@ -14,9 +14,9 @@
 namespace warren::kafka {
 
 // Sorted by stream, as the Inspector lists them. A stream whose leader did not answer has none.
-using PartitionStates = std::span<const inspect::LogState>;
+using StreamStates = std::span<const inspect::LogState>;
 
-const inspect::LogState* find_state(PartitionStates states, QueueId stream);
+const inspect::LogState* find_state(StreamStates states, QueueId stream);
 
 // The streams in which these groups have offsets, each once.
 std::vector<QueueId> committed_streams(std::span<const GroupDescription> groups);
@@ -32,7 +32,7 @@ struct TopicLag {
 };
 
 // Sorted by topic.
-std::vector<TopicLag> topic_lags(const GroupDescription& group, PartitionStates states);
+std::vector<TopicLag> topic_lags(const GroupDescription& group, StreamStates states);
 // Returns nothing if there is no lag to add up, or if one of them is unknown.
 std::optional<std::uint64_t> total_lag(std::span<const TopicLag> lags);
 
@@ -42,6 +42,6 @@ struct GroupSummary {
 };
 
 std::vector<GroupSummary> summarize_groups(std::vector<GroupDescription> groups,
-                                           PartitionStates states);
+                                           StreamStates states);
 
 }  // namespace warren::kafka
