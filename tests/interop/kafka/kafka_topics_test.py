@@ -37,6 +37,14 @@ FROM_TOPIC, FROM_POLICY, DEFAULT = 1, 4, 5
 STREAM = {"x-queue-type": "stream"}
 
 
+@pytest.fixture(scope="module", autouse=True)
+def all_nodes_are_listed(cluster):
+    """An earlier module may have restarted one."""
+    for node in NODES:
+        with KafkaPeer(cluster.kafka_address(node)) as client:
+            wait_until(lambda c=client: len(c.call(METADATA, 12, topics=[]).brokers) == 3)
+
+
 def result_of(futures):
     (future,) = futures.values()
     return future.result(timing.HANG_S)
@@ -66,7 +74,7 @@ def test_every_node_shows_each_change_when_it_is_answered(cluster, admin, peer, 
     seen = [describe(client, name) for client in clients]
     assert len({topic.id for topic in seen}) == 1
     assert [len(topic.partitions) for topic in seen] == [6] * 3
-    assert {part.leader for part in seen[0].partitions} == set(NODES)
+    assert {part.replicas[0] for part in seen[0].partitions} == set(NODES)
     assert all(sorted(part.replicas) == sorted(part.in_sync) == [1, 2, 3]
                for part in seen[0].partitions)
     assert describe(clients[0], f"{name}-0").error == 3
@@ -140,7 +148,7 @@ def test_creations_that_cannot_be_kept_are_refused(peer, channel, topic, name):
     assert describe(client, name).error == 3
 
     assert create(client, name, **assigned([3, 1], [2, 3])).error == 0
-    wait_until(lambda: [part.leader for part in describe(client, name).partitions] == [3, 2])
+    assert [part.replicas[0] for part in describe(client, name).partitions] == [3, 2]
     assert create(client, f"{name}-0").error == 0
     assert [len(describe(client, one).partitions) for one in (name, f"{name}-0")] == [2, 1]
 

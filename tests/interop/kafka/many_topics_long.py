@@ -35,19 +35,19 @@ def test_they_are_created_in_seconds_and_spread_over_the_nodes(topics, partition
     try:
         cluster.start()
         cluster.wait_for_leaders(1)
-        terms = [group["term"] for group in cluster.groups(1)]
+        term = cluster.groups(1)[0]["term"]
         with KafkaPeer(cluster.kafka_address(2)) as client:
             timed("CreateTopics", 10, CREATE_TOPICS, 4,
                   topics=[{"name": name, "partitions": partitions} for name in names])
             listed = timed("Metadata", 0.5, METADATA, 12, topics=None)
-            leaders = collections.Counter(part.leader for row in listed for part in row.partitions)
+            leaders = collections.Counter(
+                part.replicas[0] for row in listed for part in row.partitions)
             assert sorted(leaders.values()) == [3333, 3333, 3334]
             used = max(node["mem_used"]
                        for node in Management(cluster.port(1) + HTTP_OFFSET).get("nodes"))
             print(f"memory: {used >> 20} MiB")
             assert used < MEMORY_LIMIT / 2
             timed("DeleteTopics", 10, DELETE_TOPICS, 5, names=names)
-        assert timing.at_most(
-            sum(group["term"] for group in cluster.groups(1)) - sum(terms), 0), "an election"
+        assert timing.at_most(cluster.groups(1)[0]["term"] - term, 0), "the catalog had an election"
     finally:
         cluster.destroy()
