@@ -22,7 +22,6 @@ class KafkaSampler {
   void since(kafka::Version, auto&... values) { (fill(values), ...); }
   void until(kafka::Version, auto&... values) { (fill(values), ...); }
   void between(kafka::Version, kafka::Version, auto&... values) { (fill(values), ...); }
-  void tagged(std::uint32_t, auto&) {}
 
  private:
   template <typename T>

@@ -32,30 +32,28 @@ class ConnectionPart {
   virtual void describe(const service::ListingRequest&, service::ClientDescription&) const {}
 };
 
-// Has at most one object of each type, and creates it on first use.
-template <typename Base>
-class ObjectsByType {
+// Has at most one part of each type, and creates it on first use.
+class ConnectionParts {
  public:
-  template <typename T>
-  T& get(auto&... arguments) {
-    for (const auto& [type, object] : objects_)
-      if (type == typeid(T)) return *static_cast<T*>(object.get());
-    auto created = std::make_shared<T>(arguments...);
-    objects_.emplace_back(typeid(T), created);
-    return *created;
+  template <typename Part>
+  Part& get(auto& context) {
+    for (const auto& [type, part] : parts_)
+      if (type == typeid(Part)) return static_cast<Part&>(*part);
+    auto created = std::make_unique<Part>(context);
+    return static_cast<Part&>(*parts_.emplace_back(typeid(Part), std::move(created)).second);
   }
-  // `visit` may create further objects.
+  // `visit` may create further parts.
   void for_each(auto visit) const {
-    for (std::size_t i = 0; i < objects_.size(); ++i)
-      visit(*objects_[i].second);
+    for (std::size_t i = 0; i < parts_.size(); ++i)
+      visit(*parts_[i].second);
   }
   void clear() {
-    while (!objects_.empty())
-      objects_.pop_back();
+    while (!parts_.empty())
+      parts_.pop_back();
   }
 
  private:
-  std::vector<std::pair<std::type_index, std::shared_ptr<Base>>> objects_;
+  std::vector<std::pair<std::type_index, std::unique_ptr<ConnectionPart>>> parts_;
 };
 
 struct ConnectionContext {
@@ -66,10 +64,9 @@ struct ConnectionContext {
   // Logs the reason, and closes the connection after the responses that are already in order.
   // Nothing is destroyed during the call.
   std::function<void(const std::string& reason)> fail;
-  ObjectsByType<void>& reactor_objects;
   Handshake* handshake = nullptr;
   service::CallbackGuard callbacks{};  // cut when the calls end, before the parts are destroyed
-  ObjectsByType<ConnectionPart> parts{};
+  ConnectionParts parts{};
 
   service::ReactorContext& node() const { return client.context(); }
   // Lives until the reactor's next task.
@@ -80,12 +77,6 @@ struct ConnectionContext {
   template <typename Part>
   Part& part() {
     return parts.get<Part>(*this);
-  }
-  // The object of that type that the reactor's connections share, such as a cache. It is
-  // default-constructed, and may be destroyed on any thread after the last connection.
-  template <typename T>
-  T& shared() const {
-    return reactor_objects.get<T>();
   }
 };
 

@@ -44,7 +44,6 @@ class Reader {
   void between(Version first, Version last, auto&... values) {
     if (first <= version_ && version_ <= last) (read(values), ...);
   }
-  void tagged(std::uint32_t, auto&) {}
 
  private:
   using Length = std::optional<std::size_t>;  // unset: null

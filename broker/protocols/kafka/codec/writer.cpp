@@ -1,6 +1,7 @@
 #include "broker/protocols/kafka/codec/writer.h"
 
 #include <limits>
+#include <utility>
 
 namespace warren::kafka {
 
@@ -46,14 +47,7 @@ void Writer::write(ErrorCode code) {
 }
 
 void Writer::write_tagged_fields() {
-  if (!is_flexible_) return;
-  varint(tagged_.size());
-  for (const auto& [tag, content] : tagged_) {
-    varint(tag);
-    varint(content.size());
-    out_.append(content);
-  }
-  tagged_.clear();
+  if (is_flexible_) varint(0);
 }
 
 }  // namespace warren::kafka

@@ -19,7 +19,6 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
-#include <utility>
 #include <vector>
 
 #include "broker/base/bytes.h"
@@ -37,6 +36,7 @@ class Writer {
 
   // The first code other than `none` that was written.
   ErrorCode first_error() const { return first_error_; }
+  // No message has a tagged field that is needed, so the list is always empty.
   void write_tagged_fields();
 
   // The interface for a message's fields(). The bounds of versions are inclusive.
@@ -50,15 +50,6 @@ class Writer {
   }
   void between(Version first, Version last, const auto&... values) {
     if (first <= version_ && version_ <= last) (write(values), ...);
-  }
-  // A tagged field, which is omitted if it is unset or the version is not flexible. REQUIRES: the
-  // tags rise, and follow the struct's other fields.
-  template <typename T>
-  void tagged(std::uint32_t tag, const std::optional<T>& value) {
-    if (!value || !is_flexible_) return;
-    Pieces content;
-    Writer(content, version_, true)(*value);
-    tagged_.emplace_back(tag, content.joined());
   }
 
  private:
@@ -100,7 +91,6 @@ class Writer {
   Version version_;
   bool is_flexible_;
   ErrorCode first_error_ = ErrorCode::none;
-  std::vector<std::pair<std::uint32_t, std::string>> tagged_;  // of the current struct
 };
 
 }  // namespace warren::kafka

@@ -29,22 +29,16 @@ const Listener& listener_of_connection(const Settings& settings, const net::Conn
 
 net::ConnectionFactory connection_factory(const service::ReactorContexts& contexts,
                                           const Settings& settings) {
-  const auto objects = std::make_shared<Connection::ReactorObjects>();
-  for (const std::shared_ptr<service::ReactorContext>& context : contexts.all())
-    objects->try_emplace(context.get());
-  return protocols::make_connection_factory<Connection>(contexts, settings, objects);
+  return protocols::make_connection_factory<Connection>(contexts, settings);
 }
 
-Connection::Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
-                       std::shared_ptr<ReactorObjects> reactor_objects)
+Connection::Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot)
     : ClientConnection(shared, std::move(stream), std::move(slot)),
-      reactor_objects_(std::move(reactor_objects)),
       context_{.settings = *settings_,
                .client = client_,
                .listener = listener_of_connection(*settings_, stream_.info()),
                .peer_host = stream_.info().peer_host,
                .fail = std::bind_front(&Connection::fail, this),
-               .reactor_objects = reactor_objects_->at(shared.context.get()),
                .handshake = &handshake_},
       input_(context_, stream_),
       calls_(context_, output_),

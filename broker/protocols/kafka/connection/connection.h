@@ -4,8 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
-#include <memory>
 #include <string>
 
 #include "broker/net/listener.h"
@@ -24,11 +22,7 @@ net::ConnectionFactory connection_factory(const service::ReactorContexts& contex
 
 class Connection final : public protocols::ClientConnection<Settings, Output> {
  public:
-  // The map never changes, and each reactor uses only its own entry.
-  using ReactorObjects = std::map<const service::ReactorContext*, ObjectsByType<void>>;
-
-  Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
-             std::shared_ptr<ReactorObjects> reactor_objects);
+  Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot);
 
  private:
   using Phase = protocols::Phase;
@@ -64,7 +58,6 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   void describe(const service::ListingRequest& listing,
                 service::ClientDescription& description) const override;
 
-  const std::shared_ptr<ReactorObjects> reactor_objects_;
   ConnectionContext context_;
   Input input_;
   CallQueue calls_;

@@ -24,12 +24,10 @@ struct CodecSample {
   std::string_view name;
   std::vector<Element> elements;
   std::int32_t later = 7;
-  std::optional<std::int16_t> tag;
 
   static void fields(auto& self, auto& io) {
     io(self.negative, self.absent, self.name, self.elements);
     io.since(1, self.later);
-    io.tagged(5, self.tag);
   }
 };
 
@@ -40,9 +38,9 @@ bool decodes(const std::string& body, Version version) {
 }
 
 TEST(KafkaCodec, WritesClassicAndFlexibleVersions) {
-  const CodecSample sample{-2, std::nullopt, "ab", {{9}}, 1, 3};
+  const CodecSample sample{-2, std::nullopt, "ab", {{9}}, 1};
   EXPECT_EQ(tests::encode_kafka_body(sample, 0), "\xff\xfe\xff\xff\0\2ab\0\0\0\1\x09"s);
-  EXPECT_EQ(tests::encode_kafka_body(sample, 2), "\0\xff\xfe\0\3ab\2\x09\0\0\0\0\1\1\5\2\0\3"s);
+  EXPECT_EQ(tests::encode_kafka_body(sample, 2), "\0\xff\xfe\0\3ab\2\x09\0\0\0\0\1\0"s);
 }
 
 TEST(KafkaCodec, AFieldThatAVersionLacksKeepsItsDefault) {
