@@ -101,6 +101,8 @@ bool Connection::may_start() {
   const std::int16_t key = handshake_.expects_bare_message() ? -1 : input_.key().value_or(-1);
   if (!calls_.admits(key) || !output_.has_room() || !client_.work_budget().may_publish())
     return false;
+  // A client that has not logged in must not fill the pool for output.
+  if (!is_handshake_complete() && output_.size() > 0) return false;
   // A wait for the frame's own reservation ends here, because the frame has arrived.
   input_.release();
   if (key == produce_key && client_.awaits_cluster()) return false;

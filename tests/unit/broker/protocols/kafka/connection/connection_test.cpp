@@ -203,6 +203,23 @@ TEST_F(KafkaConnection, BadInputClosesOnlyItsConnection) {
   EXPECT_EQ(produce_error(), ErrorCode::none);
 }
 
+TEST_F(KafkaConnection, BeforeItsLoginAClientThatDoesNotReadHasOneUnsentResponse) {
+  connect();
+  const std::string request = frame(ApiVersionsRequest{}, 0);
+  peer_->send(request);
+  const std::size_t response_bytes = receive().size();
+  std::string requests;
+  for (int i = 0; i < 3000; ++i)
+    requests += request;
+  peer_->send(requests);
+  std::uint64_t unsent = 0;
+  ASSERT_TRUE(becomes_true([&] {
+    unsent = clients().at(0)->describe({}).row.unsent_octets;
+    return unsent > 0;
+  }));
+  EXPECT_LE(unsent, response_bytes);
+}
+
 TEST_F(KafkaConnection, IsRefusedBeforeTheUpgradeIsFinalized) {
   connect(catalog::Level{3});
   peer_->send(produce());
