@@ -76,6 +76,8 @@ void LogReader::on_page(Result<service::LogPage> page) {
     ++world.tally["log reader overtaken by retention"];
     next_ = page->first;
     expected_.clear();
+    // Retention may remove rows while they are read from the disk.
+    std::erase_if(page->items, [&](const auto& item) { return item.row.end() <= next_; });
   }
   page_ = *std::move(page);
   item_ = 0;

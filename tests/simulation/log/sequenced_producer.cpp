@@ -70,7 +70,9 @@ void SequencedProducer::add_batch() {
     sequence_ = {sequence_.producer_id, static_cast<std::uint16_t>(sequence_.epoch + 1), 0};
   }
   const std::uint64_t first = batches_.empty() ? 0 : batches_.back().end;
-  const auto count = static_cast<std::uint32_t>(world_.draw(1, 6));
+  auto count = static_cast<std::uint32_t>(world_.draw(1, 6));
+  // No stream can tell a forgotten producer's batch that starts at exactly 0 from a first one.
+  if (log::sequence_distance(sequence_.base_sequence, 0) == count) ++count;
   batches_.push_back({sequence_, first, first + count});
   sequence_.base_sequence = log::sequence_distance(0, sequence_.base_sequence + count);
 }
