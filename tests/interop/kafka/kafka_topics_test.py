@@ -251,7 +251,6 @@ def test_permissions_and_the_queue_limit_of_a_vhost(api, peer, name):
     api.do("PUT", f"permissions/{name}/guest", {"configure": ".*", "write": ".*", "read": ".*"})
     api.do("PUT", f"permissions/{name}/{name}",
            {"configure": "^(own|half|half-0)(\\.|$)|^own-", "write": "", "read": "^shared"})
-    api.do("PUT", f"vhost-limits/{name}/max-queues", {"value": 5})
     owner, user = peer(user=f"{name}:guest"), peer(user=f"{name}:{name}", password="secret")
     assert [create(owner, one).error for one in ("shared", "hidden")] == [0, 0]
     assert [create(user, one, partitions=2).error for one in ("own", "half", "hidden", "new")] == [
@@ -267,6 +266,7 @@ def test_permissions_and_the_queue_limit_of_a_vhost(api, peer, name):
     assert user.call(DELETE_TOPICS, 5, names=["shared"]).topics[0].error == 29
     assert user.call(ALTER_CONFIGS, 2, resources=[{"name": "shared"}]).resources[0].error == 29
     assert user.call(DESCRIBE_CONFIGS, 4, resources=[{"name": "hidden"}]).resources[0].error == 29
+    api.do("PUT", f"vhost-limits/{name}/max-queues", {"value": 5})
     assert [create(owner, "more", only_validates, partitions=2).error
             for only_validates in (True, False)] == [44, 44]
     api.do("DELETE", f"vhosts/{name}")

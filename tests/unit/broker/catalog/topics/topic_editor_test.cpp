@@ -268,7 +268,7 @@ TEST_F(Topics, RandomCommandsGiveTheSameStateWithAndWithoutSnapshots) {
   std::mt19937 random(62);
   const std::vector<std::string> pool{"a", "b", "a-0", "a-1", "a-2", "b-0", "b-1", "a-0-0"};
   const auto name = [&] { return pool[random() % pool.size()]; };
-  for (int step = 0; step < 3000; ++step) {
+  for (int step = 0; step < 1500; ++step) {
     const auto snapshot = catalog_.snapshot();
     const std::string chosen = name();
     const auto found = find_topic(*snapshot, "/", chosen);

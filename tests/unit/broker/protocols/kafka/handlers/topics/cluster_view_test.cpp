@@ -19,7 +19,7 @@ class ClusterViewTest : public catalog::CatalogTest {
       start(node);
       ok(catalog::PutParameter{"", std::string(catalog::internal_component),
                                catalog::advertised_parameter("n" + std::to_string(node), "kafka"),
-                               listener_.address.parameter_value()});
+                               catalog::parameter_value({{listener_.name, listener_.address}})});
     }
     snapshot_ = catalog_.snapshot();
   }
@@ -28,7 +28,7 @@ class ClusterViewTest : public catalog::CatalogTest {
     return {*snapshot_, NodeId(2), listener_, std::move(responsive)};
   }
 
-  const Listener listener_{"kafka", {"host", 9092}, "/"};
+  const Listener listener_{"default", {"host", 9092}, "/"};
   std::shared_ptr<const catalog::Snapshot> snapshot_;
 };
 
