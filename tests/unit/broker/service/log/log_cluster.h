@@ -72,7 +72,8 @@ class Disk final : public raft_group::GroupStore {
   }
   PartReader part_reader(raft::GroupId) override {
     return [this](const std::string& key) {
-      EXPECT_TRUE(is_off_reactor_) << "a page of the index was read on the reactor";
+      EXPECT_TRUE(is_off_reactor_ || may_read_on_reactor)
+          << "a page of the index was read on the reactor";
       ++index_pages_read;
       return has_damaged_index ? std::nullopt : parts_.at(key);
     };
@@ -86,6 +87,7 @@ class Disk final : public raft_group::GroupStore {
   test::MemoryLogStore memory;
   std::set<EntryIndex> damaged, absent;
   bool holds_writes = false, holds_reads = false, has_damaged_index = false;
+  bool may_read_on_reactor = false;  // as applying the cleaner's commands does
   std::size_t entries_read = 0, index_pages_read = 0;
 
  private:

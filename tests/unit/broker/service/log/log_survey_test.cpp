@@ -105,7 +105,7 @@ TEST_F(LogSurveys, AWaitEndsAtItsTimeAndWithAPauseOrADeletion) {
   EXPECT_EQ(await(watch(outsider, Milliseconds(300))).value().at(0).end, Ordinal(1));
   auto waiting = watch(follower);
   fixture.run(catalog::PauseQueue{"/", "log", true, "anna", 1});
-  tell_catalog();
+  node(leader).lane().set_catalog(fixture.snapshot(), {.arguments_changed = {stream}});
   EXPECT_TRUE(wait_until([&] { return waiting->has_value(); }, Milliseconds(1500)));
   EXPECT_TRUE(await(waiting).value().at(0).is_paused);
   waiting = watch(follower);

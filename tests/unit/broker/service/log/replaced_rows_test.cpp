@@ -15,6 +15,8 @@ class ReplacedRows : public LogCluster {
     config.groups.snapshots.log_bytes_min = config.groups.snapshots.log_bytes = 1;
     config.leader.parts.push_back(queue_group::CleanerPart::type());
     start();
+    for (const auto& [id, one] : network.nodes)
+      one->disk.may_read_on_reactor = true;
     fixture.run(catalog::CreateTopic{"/", "topic", 1, {{{"cleanup.policy", "compact"}}}});
     tell_catalog();
     stream = fixture.snapshot()->queue("/", "topic-0")->id;
