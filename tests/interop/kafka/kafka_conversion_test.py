@@ -143,13 +143,14 @@ def test_each_codec_is_stored_cleaned_and_converted(producer, consumer, create_t
         reader.assign([TopicPartition(topic, 0, 0)])
         return [(record.offset(), record.value()) for record in poll(reader, 4)] == left
 
+    # Each reader asks another replica, which may learn of the cleaning a moment later.
     wait_until(is_cleaned)
-    if codec != "zstd":  # which version 4 of Fetch may not get
-        assert stored_batches(kafka, topic)[0].attributes & 7 == number
-    assert [(one.headers["x-stream-offset"], body)
-            for _, one, body in read_amqp091(channel, f"{topic}-0", 4)] == left
-    assert [(chunk.first_offset, chunk.bodies) for chunk in read_chunks(streams, f"{topic}-0", 7)
-            ] == [(1, [values[1]]), (3, values[3:5]), (6, [b"end"])]
+    assert stored_batches(kafka, topic)[0].attributes & 7 == number
+    wait_until(lambda: [(one.headers["x-stream-offset"], body)
+                        for _, one, body in read_amqp091(channel, f"{topic}-0", 4)] == left)
+    chunks = [(1, [values[1]]), (3, values[3:5]), (6, [b"end"])]
+    wait_until(lambda: [(chunk.first_offset, chunk.bodies)
+                        for chunk in read_chunks(streams, f"{topic}-0", 7)] == chunks)
 
 
 def test_every_protocol_reads_the_fields_of_a_record(cluster, kafka, channel, amqp10, streams, api,
