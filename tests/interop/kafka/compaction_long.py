@@ -32,7 +32,7 @@ def records(version):
 
 
 def peak_mib(cluster, node):
-    pid = (cluster.data / f"node{node}" / "pid").read_text().split()[0]
+    pid = cluster.status()[node - 1]["pid"]
     return int(pathlib.Path(f"/proc/{pid}/status").read_text().split("VmHWM:")[1].split()[0]) >> 10
 
 
