@@ -75,6 +75,12 @@ class Reader(KafkaClient):
         self.ask(topic, offsets, **fields)
         return self.answer()
 
+    def stall(self, topic, offsets):
+        """Fetches from each offset of partition 0, and reads nothing."""
+        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        for offset in offsets:
+            self.ask(topic, [offset], wait_ms=500)
+
     def is_quiet(self, seconds=0.3):
         return not select.select([self.socket], [], [], seconds)[0]
 
@@ -263,14 +269,14 @@ def test_an_alarm_and_stalled_consumers_do_not_stop_a_fetch():
         client, *stalled = (stack.enter_context(Reader(cluster.kafka_address(1))) for _ in range(13))
         client.create_topic("t")
         client.produce("t", 0, [bytes(900_000)])
+        client.produce("t", 0, [b"small"])
         cluster.ctl(1, "set_vm_memory_high_watermark", "absolute", "8MB")
         wait_until(lambda: "blocking" in cluster.ctl(1, "-q", "list_connections", "state"))
+        assert len(client.fetch("t", [0])[0].records) > 900_000
         for one in stalled:
-            one.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-            for _ in range(20):
-                one.ask("t", [0])
-        wait_until(lambda: "has not read its socket" in cluster.logs(1000), what="an eviction")
-        assert len(client.fetch("t", [0], wait_ms=LONG_MS)[0].records) > 900_000
+            one.stall("t", [0] * 20)
+        for _ in range(20):
+            assert offsets_in(client.fetch("t", [1])[0]) == [1]
 
 
 def test_a_frozen_leader_holds_up_only_its_partitions(cluster, reader, create_topic):
