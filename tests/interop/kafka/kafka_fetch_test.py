@@ -198,9 +198,8 @@ def test_a_pause_a_revoked_permission_and_a_deletion_apply_during_a_wait(reader,
     api.do("DELETE", f"vhosts/{name}")
 
 
-def test_librdkafka_reads_all_formats_and_large_bodies_to_the_end(cluster, reader, channel, consumer,
-                                                                  topic):
-    values = [b"amqp", random.randbytes(3_000_000), b"stream", b"kafka", random.randbytes(1_500_000)]
+def test_librdkafka_reads_all_formats_and_large_bodies(cluster, reader, channel, consumer, topic):
+    values = [b"amqp", random.randbytes(3 << 20), b"stream", b"kafka", random.randbytes(3 << 19)]
     for value in values[:2]:
         channel.basic_publish("", f"{topic}-0", value)
     with StreamPeer(cluster.stream_address(1)).log_in() as publisher:
@@ -266,15 +265,15 @@ def test_an_alarm_and_stalled_consumers_do_not_stop_a_fetch():
     with contextlib.ExitStack() as stack:
         stack.callback(cluster.destroy)
         cluster.start()
-        client, *stalled = (stack.enter_context(Reader(cluster.kafka_address(1))) for _ in range(13))
+        client = stack.enter_context(Reader(address := cluster.kafka_address(1)))
         client.create_topic("t")
         client.produce("t", 0, [bytes(900_000)])
         client.produce("t", 0, [b"small"])
         cluster.ctl(1, "set_vm_memory_high_watermark", "absolute", "8MB")
         wait_until(lambda: "blocking" in cluster.ctl(1, "-q", "list_connections", "state"))
         assert len(client.fetch("t", [0])[0].records) > 900_000
-        for one in stalled:
-            one.stall("t", [0] * 20)
+        for _ in range(12):
+            stack.enter_context(Reader(address)).stall("t", [0] * 20)
         for _ in range(20):
             assert offsets_in(client.fetch("t", [1])[0]) == [1]
 

@@ -22,14 +22,13 @@ def test_a_thousand_stalled_consumers_fit_into_the_default_memory():
     with contextlib.ExitStack() as stack:
         stack.callback(cluster.destroy)
         cluster.start()
-        client, *stalled = (stack.enter_context(Reader(cluster.kafka_address(1)))
-                            for _ in range(1001))
+        client = stack.enter_context(Reader(address := cluster.kafka_address(1)))
         client.create_topic("t")
         batch = record_batch([random.randbytes(900_000)])
         for _ in range(BATCHES):
             client.call(PRODUCE, 3, topics=one_partition("t", 0, records=batch))
-        for one in stalled:
-            one.stall("t", random.sample(range(BATCHES), 8))
+        for _ in range(1000):
+            stack.enter_context(Reader(address)).stall("t", random.sample(range(BATCHES), 8))
         wait_until(lambda: "has not read its socket" in cluster.logs(5000), what="an eviction")
         assert len(client.fetch("t", [0], wait_ms=LONG_MS)[0].records) == len(batch)
         status = pathlib.Path(f"/proc/{cluster.node(1)['pid']}/status").read_text()
