@@ -96,6 +96,26 @@ std::optional<bool> setting_flag(std::string_view value) {
   return lower == "true";
 }
 
+// A decimal number from 0 to 1, in whole thousandths. Java writes small ones with an exponent.
+std::optional<std::uint32_t> setting_permille(std::string_view value) {
+  value = without_spaces(value);
+  const std::size_t mark = std::min(value.find_first_of("eE"), value.size());
+  const auto exponent =
+      setting_number<std::int8_t>(mark < value.size() ? value.substr(mark + 1) : "0");
+  std::string digits(value.substr(0, mark));
+  const std::size_t point = std::min(digits.find('.'), digits.size());
+  digits.erase(point, 1);
+  if (!exponent || digits.empty() || digits.find_first_not_of("0123456789") != std::string::npos)
+    return std::nullopt;
+  const std::int64_t whole_digits = static_cast<std::int64_t>(point) + *exponent + 3;
+  if (whole_digits <= 0) return 0;
+  const auto length = static_cast<std::size_t>(whole_digits);
+  const bool has_rest = digits.find_first_not_of('0', length) != std::string::npos;
+  digits.resize(length, '0');
+  const auto permille = setting_number<std::uint32_t>(digits);
+  return permille && *permille <= (has_rest ? 999 : 1000) ? permille : std::nullopt;
+}
+
 bool has_list_item(std::string_view list, std::string_view item) {
   return std::ranges::count(list_items(list), item) != 0;
 }
@@ -118,8 +138,7 @@ std::optional<std::string> expected_value(const TopicSettingInfo& info, std::str
       if (std::ranges::all_of(list_items(value), is_word)) return std::nullopt;
       return fmt::format("a list of {}", info.words);
     case SettingType::ratio:
-      if (const auto ratio = setting_number<double>(value); ratio && *ratio >= 0 && *ratio <= 1)
-        return std::nullopt;
+      if (setting_permille(value)) return std::nullopt;
       return "a number from 0 to 1";
     case SettingType::int32:
     case SettingType::int64:
@@ -150,10 +169,7 @@ void apply_topic_setting(const TopicSetting& setting, TopicSettings& to) {
   if (name == "delete.retention.ms") to.tombstone_age_ms = count;
   if (name == "min.compaction.lag.ms") to.min_compaction_lag_ms = count;
   if (name == "max.compaction.lag.ms") to.max_compaction_lag_ms = bound;
-  // One correctly rounded multiplication gives the same result on every replica.
-  if (name == "min.cleanable.dirty.ratio")
-    to.dirty_permille =
-        static_cast<std::uint32_t>(setting_number<double>(value).value_or(0) * 1000);
+  if (name == "min.cleanable.dirty.ratio") to.dirty_permille = setting_permille(value).value_or(0);
   if (name == "message.timestamp.type")
     to.uses_append_time = without_spaces(value) == "LogAppendTime";
   const bool limits_both = name == "message.timestamp.difference.max.ms";

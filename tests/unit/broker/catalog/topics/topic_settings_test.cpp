@@ -49,6 +49,19 @@ TEST(TopicSettingsTable, HonouredSettingsAreParsed) {
   EXPECT_EQ(parsed.max_batch_bytes, 100u);
 }
 
+TEST(TopicSettingsTable, ARatioIsReadInThousandths) {
+  const std::vector<std::pair<std::string, std::uint32_t>> cases{
+      {"0", 0},        {"1", 1000},   {"1.000", 1000}, {".25", 250},
+      {"0.9999", 999}, {"5.0E-3", 5}, {"1.0e-9", 0}};
+  for (const auto& [text, permille] : cases) {
+    const SettingList settings{{"min.cleanable.dirty.ratio", text}};
+    EXPECT_EQ(refusal_of(settings), "");
+    EXPECT_EQ(parse_topic_settings(settings).dirty_permille, permille) << text;
+  }
+  for (const char* text : {"", ".", "-0.5", "1.0001", "1e1", "1e", "0.1.2"})
+    EXPECT_NE(refusal_of({{"min.cleanable.dirty.ratio", text}}), "") << text;
+}
+
 TEST(TopicSettingsTable, InvalidValuesAreRefusedAndNotParsed) {
   for (const TopicSetting& setting : SettingList{{"retention.ms", "-2"},
                                                  {"retention.ms", "7d"},
