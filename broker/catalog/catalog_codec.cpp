@@ -368,13 +368,10 @@ Result<Catalog> Catalog::restore(std::string_view octets) {
     read_items<PutPolicy>(in, archive, valid, [&](PutPolicy p) { return restore_policy(book, p); });
     catalog.put_policies(std::move(book));
   }
-  if (valid && version >= tracing_version) {
-    std::vector<std::string> traced;
-    archive(traced);
-    for (const std::string& vhost : traced)
-      valid = valid && catalog.restore_tracing(vhost);
-    valid = valid && archive.ok();
-  }
+  if (valid && version >= tracing_version)
+    read_items<std::string>(in, archive, valid, [&](const std::string& vhost) {
+      return catalog.restore_tracing(vhost);
+    });
   if (valid && version >= levels_version) {
     archive(tables.level);
     valid = archive.ok() && tables.level > released_level;
