@@ -156,7 +156,7 @@ class Planner {
   // An existing history or retained store is not changed, because its messages may be newer.
   void add_destination(std::string_view kind, const json::object& row, bool exists) {
     const auto id = json_util::count_at(row, "queue_id");
-    if (!id || kind == "warren_topics" || (kind == "vhosts" && selection_.queue)) return;
+    if (!id || (kind == "vhosts" && selection_.queue)) return;
     const std::string name = text_at(row, "name");
     if (kind == "vhosts" && retaining_.contains(name))
       return plan_.warnings.push_back(fmt::format(
@@ -241,7 +241,8 @@ void rewind_to(const StartingPoint& start, const Selection& selection, json::val
     json::array kept;
     for (json::value& row : section.value().get_array()) {
       if (!start.had_vhost && vhost_of_row(section.key(), row) == vhost) continue;
-      const bool is_newer = json_util::count_at(row, "queue_id") > start.last_queue_id;
+      const char* id = section.key() == "warren_topics" ? "first_queue_id" : "queue_id";
+      const bool is_newer = json_util::count_at(row, id) > start.last_queue_id;
       if (is_newer && section.key() != "vhosts") continue;
       if (is_newer) row.get_object().erase("queue_id");  // only its retained store is new
       kept.push_back(std::move(row));

@@ -80,7 +80,7 @@ json::object saved_topic_json(const catalog::Topic& topic, bool with_id) {
   if (with_id) {
     row["id"] = catalog::topic_id_text(topic.id());
     // A restore that is resumed recognizes the topics that it has created by this.
-    row["queue_id"] = topic.first_stream().id.value;
+    row["first_queue_id"] = topic.first_stream().id.value;
   }
   if (!topic.is_super_stream()) return row;
   json::array& partitions = row["partitions"].emplace_array();
