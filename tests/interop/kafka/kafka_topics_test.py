@@ -34,6 +34,7 @@ from warren_cluster import HTTP_OFFSET, wait_until
 
 NODES = (1, 2, 3)
 FROM_TOPIC, FROM_POLICY, DEFAULT = 1, 4, 5
+EVERYTHING = {"configure": ".*", "write": ".*", "read": ".*"}
 STREAM = {"x-queue-type": "stream"}
 
 
@@ -190,7 +191,7 @@ def test_an_altered_retention_reaches_the_replicas_of_a_plain_stream(admin, api,
     assert api.ask("GET", f"queues/%2F/{name}").status == 404
 
 
-def test_partitions_keep_their_numbers_when_amqp_clients_change_a_topic(peer, channel, create_topic):
+def test_partitions_keep_their_numbers_whatever_amqp_clients_do(peer, channel, create_topic):
     client, topic = peer(), create_topic(3)
     before = describe(client, topic)
     channel.queue_delete(f"{topic}-1")
@@ -248,7 +249,7 @@ def test_the_other_requests_in_each_version(peer, name, step):
 def test_permissions_and_the_queue_limit_of_a_vhost(api, peer, name):
     api.do("PUT", f"vhosts/{name}")
     api.do("PUT", f"users/{name}", {"password": "secret", "tags": ""})
-    api.do("PUT", f"permissions/{name}/guest", {"configure": ".*", "write": ".*", "read": ".*"})
+    api.do("PUT", f"permissions/{name}/guest", EVERYTHING)
     api.do("PUT", f"permissions/{name}/{name}",
            {"configure": "^(own|half|half-0)(\\.|$)|^own-", "write": "", "read": "^shared"})
     owner, user = peer(user=f"{name}:guest"), peer(user=f"{name}:{name}", password="secret")
@@ -300,7 +301,7 @@ def test_a_restart_and_a_backup_keep_ids_and_an_export_only_the_settings(tmp_pat
                 for topic in found]
 
     def admit(vhost):
-        api.do("PUT", f"permissions/{vhost}/guest", {"configure": ".*", "write": ".*", "read": ".*"})
+        api.do("PUT", f"permissions/{vhost}/guest", EVERYTHING)
 
     try:
         cluster.start()
