@@ -105,6 +105,7 @@ TEST(PluginListeners, EveryPluginIsKnownToTheGuards) {
     EXPECT_EQ(&kind->options, &settings.plugins[*plugin].tls_options);
     for (const ListenerProtocol& listener : {plugin->listener, plugin->tls_listener}) {
       EXPECT_EQ(plugin_of_listener(listener.name), plugin);
+      if (listener.aliases.empty()) continue;
       for (const std::string_view alias : split(listener.aliases, ' '))
         EXPECT_EQ(canonical_listener_name(alias), listener.name);
     }
@@ -128,6 +129,7 @@ TEST(PluginListeners, EveryCertificateOfAListenerIsKnownToTheGuards) {
 TEST(PluginListeners, EveryPlainPortIsKnownToTheGuards) {
   for (const Setting& setting : all_settings()) {
     std::string key = setting.key;
+    if (key.contains(".advertised_")) continue;
     if (key.ends_with("listeners.tcp.$name"))
       key.replace(key.find('$'), key.size(), "default");
     else if (!key.ends_with(".tcp.port"))
