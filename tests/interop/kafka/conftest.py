@@ -16,7 +16,6 @@ SETTINGS = [
     "warren.cleaner_interval_ms=50",
     "warren.cleaner_memory_bytes=4096",
     "warren.cleaner_bytes_per_second=4000000",
-    "kafka.diagnose.rebalancing_ms=200",
     "kafka.group_initial_rebalance_delay=0",
     "kafka.group_min_session_timeout=200",
     "kafka.advertised_host=127.0.0.1",

@@ -2,15 +2,16 @@
 resetting and deleting a group."""
 
 import json
+import subprocess
 
 import pytest
 from kafka_client import KafkaClient
+from kafka_cluster import KafkaCluster
 from kafka_peer import Record
 from management import Management
 from metrics_page import scrape
-from warren_cluster import HTTP_OFFSET, wait_until
+from warren_cluster import CTL, HTTP_OFFSET, wait_until
 
-NODES = (1, 2, 3)
 TIME_MS = 1_700_000_000_000  # 2023-11-14T22:13:20Z
 TOPICS, GROUPS = "warren/kafka/topics/%2F", "warren/kafka/groups/%2F"
 
@@ -39,8 +40,16 @@ def listed(cluster, *arguments):
     return json.loads(cluster.ctl(2, "--quiet", *arguments, "--formatter", "json"))
 
 
+def refusal(cluster, *arguments):
+    done = subprocess.run([CTL, "--node", cluster.http_address(2), *arguments], text=True,
+                          capture_output=True, check=False)
+    assert done.returncode != 0, done.stdout
+    return done.stderr
+
+
 def pages(cluster, path="/metrics"):
-    return [scrape(cluster.port(node) + HTTP_OFFSET + 20, path) for node in NODES]
+    return [scrape(cluster.port(node) + HTTP_OFFSET + 20, path)
+            for node in range(1, cluster.nodes + 1)]
 
 
 def samples(scraped, metric, **labels):
@@ -72,14 +81,11 @@ def test_a_topic_is_listed_with_its_partitions_and_settings(cluster, api, client
     assert fields(listed(cluster, "show_kafka_topic", name), "end_offset") == [(30,), (10,), (0,)]
     assert {"name": "retention.ms", "value": "-1"} in listed(
         cluster, "show_kafka_topic", name, "--settings")
-    assert "there is no topic 'missing'" in cluster.ctl(
-        1, "show_kafka_topic", "missing", check=False)
+    assert "there is no topic 'missing'" in refusal(cluster, "show_kafka_topic", "missing")
 
 
 def test_a_group_shows_its_members_and_lag_and_is_counted_once(cluster, api, client, name):
     joined = client.join(name, name)
-    wait_until(lambda: findings(api, "group_rebalancing", name), what="the finding")
-    assert len(samples(pages(cluster), "warren_kafka_group_rebalancing_seconds", group=name)) == 1
     client.assign(name, joined, name, [0, 2])
 
     assert fields(listed(cluster, "list_kafka_groups", "--topic", name),
@@ -93,17 +99,34 @@ def test_a_group_shows_its_members_and_lag_and_is_counted_once(cluster, api, cli
     scraped = pages(cluster, "/metrics/per-object")
     assert samples(scraped, "warren_kafka_group_lag", group=name, topic=name) == [25]
     assert samples(scraped, "warren_kafka_group_members", group=name) == [1]
-    topics = api.get("warren/kafka/topics")
-    assert [sum(samples(scraped, f"warren_kafka_{what}")) for what in ("topics", "groups")] == [
-        len(topics), len(api.get("warren/kafka/groups"))]
+    for what in ("topics", "groups"):  # those of other tests may expire meanwhile
+        wait_until(lambda what=what: sum(samples(pages(cluster), f"warren_kafka_{what}"))
+                   == len(api.get(f"warren/kafka/{what}")), what=f"the number of {what}")
 
     for arguments in (["reset_kafka_group", name, "earliest"], ["delete_kafka_group", name]):
-        assert "has 1 member: stop its consumers" in cluster.ctl(1, *arguments, check=False)
+        assert "has 1 member: stop its consumers" in refusal(cluster, *arguments)
     preview = api.ask("POST", f"{GROUPS}/{name}/reset", {"to": "latest", "dry_run": True})
     assert preview.status == 200 and "has members" in preview.warnings[0]
     assert client.committed(name, name, 0) == (5, "note")
     client.leave(name, joined)
-    assert findings(api, "group_rebalancing", name) == []
+
+
+def test_a_group_that_does_not_become_stable_is_reported():
+    """On a node of its own, where the groups of other tests are not worse."""
+    node = KafkaCluster(1, settings=["kafka.diagnose.rebalancing_ms=200"])
+    try:
+        api = Management(node.start().port(1) + HTTP_OFFSET)
+        with KafkaClient(node.kafka_address(1)) as client:
+            joined = client.join("mailer", "orders")
+            wait_until(lambda: findings(api, "group_rebalancing", "mailer"), what="the finding")
+            assert api.get(f"{GROUPS}/mailer")["keeps_rebalancing"]
+            [seconds] = samples(pages(node), "warren_kafka_group_rebalancing_seconds",
+                                group="mailer")
+            assert seconds >= 0.2
+            client.leave("mailer", joined)
+        assert findings(api, "group_rebalancing", "mailer") == []
+    finally:
+        node.destroy()
 
 
 def test_a_group_is_behind_until_it_is_reset(cluster, api, client, name):
@@ -133,7 +156,7 @@ def test_offsets_are_reset_and_the_group_is_deleted_with_an_audit_line(cluster, 
     assert reset("earliest") == ([0, 0, 0],) * 2
     cluster.ctl(2, "delete_kafka_group", name)
     assert client.committed(name, name, 0)[0] == -1
-    assert "there is no Kafka group" in cluster.ctl(2, "delete_kafka_group", name, check=False)
+    assert "there is no Kafka group" in refusal(cluster, "delete_kafka_group", name)
     assert reset("3", "--topic", name) == ([3, 3, 0],) * 2
     group = f"Kafka group '{name}' in vhost '/'"
     for line in (f"reset offsets of {group}, topic '{name}', partition 1, to 7: done",
