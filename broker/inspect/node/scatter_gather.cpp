@@ -82,6 +82,7 @@ void ScatterGather::ask(const Query& query, std::move_only_function<void(Answers
   if (!catalog) return done({});
   const auto asked = static_cast<QueryKind>(query.asked);
   const bool walks = asked == QueryKind::symptoms || asked == QueryKind::overdue ||
+                     asked == QueryKind::log_states ||
                      (asked <= QueryKind::queue_memory && query.queues.empty());
   const bool drains = asked == QueryKind::drain || asked == QueryKind::revive;
   const bool forecasts = asked == QueryKind::forecasts;
