@@ -105,7 +105,14 @@ export function ResetDialog({ group }: { group: Group }) {
           onChange={setTarget}
         />
         {target === "time" && (
-          <TextField label="Time" name="value" type="datetime-local" step={1} required />
+          <TextField
+            label="Time"
+            name="value"
+            type="datetime-local"
+            step={1}
+            hint="In your time zone."
+            required
+          />
         )}
         {target === "offset" && (
           <TextField label="Offset" name="value" type="number" min={0} required />

@@ -31,7 +31,7 @@ export interface WithLag extends Lagging {
   lag: number | null;
 }
 
-export const GroupLag = ({ lag, behind }: WithLag) =>
+const GroupLag = ({ lag, behind }: WithLag) =>
   lag === null ? unknown : <Lag records={lag} behind={behind} />;
 
 /** Its list needs the field "behind" too. */
@@ -50,7 +50,8 @@ export function TopicOfStream({ vhost, name }: InVhost) {
   if (!data?.topic) return null;
   return (
     <span>
-      · partition {data.partition} of the Kafka topic <TopicLink vhost={vhost} name={data.topic} />
+      · partition {data.partition} of the Kafka topic <TopicLink vhost={vhost} name={data.topic} />,
+      which shows the lag of its groups
     </span>
   );
 }

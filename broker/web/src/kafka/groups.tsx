@@ -12,14 +12,7 @@ import { scoped, VhostFilter } from "../lists/VhostFilter";
 import { isAdministrator, useAccess } from "../session/access";
 import { formatDuration, formatTime } from "../text/format";
 import { Name } from "../text/untrusted";
-import {
-  figureColumn,
-  GroupLag,
-  GroupLink,
-  groupLagColumn,
-  TopicLink,
-  type WithLag,
-} from "./cells";
+import { figure, figureColumn, GroupLink, groupLagColumn, TopicLink, type WithLag } from "./cells";
 import { type Group, groupPath, type KafkaStatus } from "./model";
 import { ResetDialog } from "./ResetDialog";
 
@@ -200,6 +193,7 @@ export function GroupPage(id: InVhost) {
     >
       {(group) => (
         <>
+          {group.behind && <Notice tone="warning">This group is far behind in a topic.</Notice>}
           {group.keeps_rebalancing && (
             <Notice tone="warning">
               This group has kept rebalancing for {formatDuration(group.rebalancing_seconds * 1000)}
@@ -208,7 +202,7 @@ export function GroupPage(id: InVhost) {
           )}
           <Figures
             values={{
-              Lag: <GroupLag lag={group.lag} behind={group.behind} />,
+              Lag: figure(group.lag),
               Members: group.members,
               Topics: group.topics.length,
               Generation: group.generation,
