@@ -77,8 +77,7 @@ def start_node(port: int, more: dict[str, str] | None = None) -> Node:
 def node(rabbit: RabbitMQ) -> Iterator[Node]:
     rabbit.switch_plugin("rabbitmq_stream_management", True)
     try:
-        with start_node(PORT, {"kafka.enabled": "true",
-                               "kafka.listeners.tcp.default": f"127.0.0.1:{KAFKA_PORT}"}) as one:
+        with start_node(PORT) as one:
             yield one.wait()
     finally:
         rabbit.switch_plugin("rabbitmq_stream_management", False)
@@ -269,28 +268,34 @@ def test_a_warren_keeps_everything_of_another(places: Places) -> None:
         assert old.records(b"more") == new.records(b"more")
 
 
-def test_record_batches_leave_without_their_deleted_records(places: Places) -> None:
-    rabbit, old = places
-    with old.make().peer() as peer:
+def fill_with_record_batches(place: StreamPlace) -> None:
+    """The stream starts within its first batch."""
+    with place.make().peer() as peer:
         assert peer.create("s") == Code.OK
     delete_records = Api(21, NEVER, [by_topic(("offset", INT64)), ("timeout", INT32, "0+", 60_000)],
                          [THROTTLE, by_topic(("start", INT64), ERROR)])
     with KafkaClient(("127.0.0.1", KAFKA_PORT)) as client:
-        client.log_in(f"{old.vhost}:guest")
+        client.log_in(f"{place.vhost}:guest")
         client.produce("s", 0, [b"deleted", Record(b"a", b"key"), b"b"], attributes=1)
         client.produce("s", 0, [b"end"])
         succeeded(client.call(delete_records, 0, topics=one_partition("s", 0, offset=1))
                   .topics[0].partitions[0])
-    for count in (3, 0):
-        assert f"Done: {count} messages" in move(old, rabbit)
-    copies = rabbit.read("s", b"end", True)
-    assert [one.body for one in copies] == [b"a", b"b", b"end"]
-    assert copies[0].properties.headers["x-message-key"] == "key"
-    with start_node(PORT + 4) as other:
-        new = StreamPlace(other.wait().port, other.port + 1, old.vhost, other.port + 3)
-        assert "Warning" not in move(old, new)
-        assert new.records(b"end") == {1: b"a", 2: b"b", 3: b"end"}
-        assert as_stored(new.chunks(b"end")) == as_stored(old.chunks(b"end"))
+
+
+def test_record_batches_leave_without_their_deleted_records(places: Places) -> None:
+    rabbit, warren = places
+    kafka = {"kafka.enabled": "true", "kafka.listeners.tcp.default": f"127.0.0.1:{KAFKA_PORT}"}
+    with start_node(PORT + 4, kafka) as other:
+        old = StreamPlace(other.wait().port, other.port + 1, warren.vhost, other.port + 3)
+        fill_with_record_batches(old)
+        for count in (3, 0):
+            assert f"Done: {count} messages" in move(old, rabbit)
+        copies = rabbit.read("s", b"end", True)
+        assert [one.body for one in copies] == [b"a", b"b", b"end"]
+        assert copies[0].properties.headers["x-message-key"] == "key"
+        assert "Done: 3 messages" in move(old, warren)
+        assert warren.records(b"end") == {1: b"a", 2: b"b", 3: b"end"}
+        assert as_stored(warren.chunks(b"end")) == as_stored(old.chunks(b"end"))
 
 
 def test_the_rows_of_a_stream_are_refused_to_a_malformed_request(places: Places) -> None:
