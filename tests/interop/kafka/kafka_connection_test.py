@@ -10,8 +10,19 @@ import urllib.request
 import pytest
 import timing
 from confluent_kafka import KafkaError, Producer
-from kafka_peer import (API_VERSIONS, BYTES, INT8, INT16, INT32, INT64, STRING, Api, Closed,
-                        KafkaPeer, parse_batches)
+from kafka_peer import (
+    API_VERSIONS,
+    BYTES,
+    INT8,
+    INT16,
+    INT32,
+    INT64,
+    STRING,
+    Api,
+    Closed,
+    KafkaPeer,
+    parse_batches,
+)
 from warren_cluster import HTTP_OFFSET, ROOT, wait_until
 
 EVERYTHING = {"configure": ".*", "write": ".*", "read": ".*"}
@@ -38,6 +49,11 @@ def user(api, name):
     api.do("PUT", f"permissions/{name}/{name}", EVERYTHING)
     yield name
     api.do("DELETE", f"vhosts/{name}")
+
+
+def begin_fetch(client, topic):
+    """It waits for a record for longer than any test."""
+    client.send(FETCH, 4, wait_ms=600_000, topics=[{"name": topic, "partitions": [{}]}])
 
 
 def connections_of(api, client_id):
@@ -87,7 +103,7 @@ def test_a_real_client_logs_in_to_the_vhost_in_its_user_name(cluster, api, user)
 
 def test_an_operator_closes_a_connection_whose_fetch_waits(cluster, api, topic, name):
     with KafkaPeer(cluster.kafka_address(2), client_id=name) as client:
-        client.log_in().send(FETCH, 4, wait_ms=600_000, topics=[{"name": topic, "partitions": [{}]}])
+        begin_fetch(client.log_in(), topic)
         [row] = wait_until(lambda: connections_of(api, name))
         api.do("DELETE", "connections/" + urllib.parse.quote(row["name"], safe=""))
         client.await_close()
@@ -96,7 +112,7 @@ def test_an_operator_closes_a_connection_whose_fetch_waits(cluster, api, topic, 
 @pytest.mark.parametrize("behind", [0, 1])
 def test_a_waiting_fetch_ends_when_its_client_has_gone(cluster, api, topic, name, behind):
     with KafkaPeer(cluster.kafka_address(3), client_id=name) as client:
-        client.log_in().send(FETCH, 4, wait_ms=600_000, topics=[{"name": topic, "partitions": [{}]}])
+        begin_fetch(client.log_in(), topic)
         for _ in range(behind):
             client.send(API_VERSIONS, 0)
         wait_until(lambda: connections_of(api, name))
@@ -108,7 +124,7 @@ def test_a_response_may_exceed_the_limit_of_unsent_output(peer, channel, name):
     body = bytes(range(251)) * 40_000
     channel.basic_publish("", name, body)
     client = peer()
-    client.send(FETCH, 4, wait_ms=60_000, topics=[{"name": name, "partitions": [{}]}])
+    begin_fetch(client, name)
     client.send(API_VERSIONS, 3)
     [batch] = parse_batches(client.receive().topics[0].partitions[0].records, check_crc=False)
     assert [record.value == body for record in batch.records] == [True]
