@@ -5,8 +5,13 @@ from typing import Any
 
 import timing
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
-from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource,
-                                   NewTopic)
+from confluent_kafka.admin import (
+    AdminClient,
+    AlterConfigOpType,
+    ConfigEntry,
+    ConfigResource,
+    NewTopic,
+)
 from kafka_cluster import KafkaCluster
 from metrics_page import scrape
 from warren_cluster import HTTP_OFFSET
