@@ -48,7 +48,8 @@ COMMIT = Api(8, 8, [
     [throttle(3), ("topics", topics(ERROR))])
 FETCH = Api(9, 6, [
     (*GROUP, "0-7"), ("topics", WANTED, "0-7"),
-    ("groups", [GROUP, optional("member", 9), ("epoch", INT32, "9+", -1), ("topics", WANTED)], "8+"),
+    ("groups", [GROUP, optional("member", 9), ("epoch", INT32, "9+", -1), ("topics", WANTED)],
+     "8+"),
     ("stable", BOOL, "7+")],
     [throttle(3), ("topics", FETCHED, "0-7"), (*ERROR, "2-7"),
      ("groups", [GROUP, ("topics", FETCHED), ERROR], "8+")])
@@ -143,7 +144,8 @@ class Member:
         return group
 
     def delete(self) -> int:
-        return int(self.peer.call(DELETE, min(self.version, 2), groups=[self.group]).groups[0].error)
+        response = self.peer.call(DELETE, min(self.version, 2), groups=[self.group])
+        return int(response.groups[0].error)
 
     def coordinator(self) -> Struct:
         response = self.peer.call(FIND, min(self.version, 4), key=self.group, keys=[self.group])

@@ -136,7 +136,8 @@ def test_invalid_requests_get_their_errors(peer, topic, name):
         {"name": topic, "partitions": [{"index": 0, "offset": 4}, {"index": 1}, {"index": -1},
                                        {"index": 0, "metadata": "x" * 4097}]},
         {"name": "missing", "partitions": [{"index": 0}]}])
-    assert [[one.error for one in row.partitions] for row in response.topics] == [[0, 3, 3, 12], [3]]
+    assert [[one.error for one in row.partitions] for row in response.topics] == [
+        [0, 3, 3, 12], [3]]
     [fetched] = Member(client, name, topic).fetch(
         [{"name": topic, "partitions": [1, 0] * 1000}]).topics
     assert [(one.index, one.offset, one.error) for one in fetched.partitions] == [
@@ -163,7 +164,8 @@ def test_simple_consumers_take_turns_and_offsets_end_with_their_topic(peer, admi
 
 def test_permissions_are_checked_for_each_request(peer, api, create_topic, topic, name):
     def permit(read, configure=""):
-        api.do("PUT", f"permissions/%2F/{name}", {"read": read, "configure": configure, "write": ""})
+        api.do("PUT", f"permissions/%2F/{name}",
+               {"read": read, "configure": configure, "write": ""})
 
     secret = create_topic()
     assert Member(peer(), name, secret).commit(9) == 0
