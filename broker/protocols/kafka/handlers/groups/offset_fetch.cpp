@@ -99,7 +99,7 @@ class OffsetFetch : public std::enable_shared_from_this<OffsetFetch> {
                        });
   }
 
-  void check(ErrorCodes errors) {
+  void check(const ErrorCodes& errors) {
     std::vector<PartitionAccess> partitions;
     for (std::size_t i = 0; i < groups_.size(); ++i) {
       groups_[i].error = errors[i];
