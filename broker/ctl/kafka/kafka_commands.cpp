@@ -25,9 +25,10 @@ constexpr std::string_view kafka_groups_path = "warren/kafka/groups";
 
 // A node of an earlier version also answers 404.
 Missing no_kafka_object(const Options& options, std::string_view kind) {
-  return {fmt::format("there is no {} '{}' in vhost '{}', or the node's version is too old for "
-                      "this command",
-                      kind, options.argument(0), options.vhost)};
+  return {
+      fmt::format("there is no {} '{}' in vhost '{}', or the node's version is too old for "
+                  "this command",
+                  kind, options.argument(0), options.vhost)};
 }
 
 Missing no_kafka_listing(const Options& options) {
@@ -64,9 +65,9 @@ int show_kafka_topic(const Options& options) {
   const std::string path = path_of(kafka_topics_path, {options.vhost, options.argument(0)});
   const Missing missing = no_kafka_object(options, "topic");
   const bool wants_settings = options.has("--settings");
-  say(options, fmt::format(R"(Listing the {} of Kafka topic "{}" in vhost "{}" ...)",
-                           wants_settings ? "settings" : "partitions", options.argument(0),
-                           options.vhost));
+  say(options,
+      fmt::format(R"(Listing the {} of Kafka topic "{}" in vhost "{}" ...)",
+                  wants_settings ? "settings" : "partitions", options.argument(0), options.vhost));
   if (!wants_settings)
     return show_kafka_rows(
         options,
@@ -86,8 +87,9 @@ int list_kafka_groups(const Options& options) {
   const std::string path =
       fmt::format("{}?topic={}&use_regex=true&name={}", path_of(kafka_groups_path, {options.vhost}),
                   escape(options.value("--topic").value_or("")), escape(options.argument(0)));
-  return show_kafka_rows(options, {"name", "state", "members", "lag", "topics"},
-                         request_with_warnings(options, {"GET", path, ""}, no_kafka_listing(options)));
+  return show_kafka_rows(
+      options, {"name", "state", "members", "lag", "topics"},
+      request_with_warnings(options, {"GET", path, ""}, no_kafka_listing(options)));
 }
 
 std::string kafka_group_path(const Options& options) {
@@ -120,8 +122,9 @@ int reset_kafka_group(const Options& options) {
                            is_dry_run ? "Dry run of resetting" : "Resetting", options.argument(0),
                            options.vhost, options.argument(1)));
   const Call call{"POST", kafka_group_path(options) + "/reset", boost::json::serialize(body)};
-  return show_kafka_rows(options, {"topic", "partition", "old_offset", "offset", "lag"},
-                         request_with_warnings(options, call, no_kafka_object(options, "Kafka group")));
+  return show_kafka_rows(
+      options, {"topic", "partition", "old_offset", "offset", "lag"},
+      request_with_warnings(options, call, no_kafka_object(options, "Kafka group")));
 }
 
 int delete_kafka_group(const Options& options) {

@@ -77,7 +77,8 @@ def overlay(decode, folder, base, *components):  # noqa: F811
 
 
 def test_the_chart_advertises_each_pod_inside_and_outside(render, tmp_path):  # noqa: F811
-    check_advertised_addresses(render(KAFKA | NODE_PORTS, "warren", "--namespace", "shop"), tmp_path)
+    objects = render(KAFKA | NODE_PORTS, "warren", "--namespace", "shop")
+    check_advertised_addresses(objects, tmp_path)
 
 
 def test_the_manifests_advertise_each_pod_inside_and_outside(decode, tmp_path):  # noqa: F811
@@ -87,7 +88,8 @@ def test_the_manifests_advertise_each_pod_inside_and_outside(decode, tmp_path): 
 
 
 def test_the_manifests_add_tls(decode, tmp_path):  # noqa: F811
-    objects = overlay(decode, tmp_path, "kubernetes-tls", "kubernetes-kafka", "kubernetes-kafka/tls")
+    objects = overlay(decode, tmp_path, "kubernetes-tls",
+                      "kubernetes-kafka", "kubernetes-kafka/tls")
     assert variables_in_the_second_pod(objects)["WARREN_KAFKA_LISTENERS_SSL_DEFAULT"] == "9093"
     assert {9092, 9093} <= ports_of(objects, "warren") & ports_of(objects, "warren-nodes")
 
