@@ -17,7 +17,9 @@ def browser():
 
 @pytest.fixture(scope="session")
 def node():
-    settings = [*WITH_MQTT, "stream.enabled=true", "kafka.enabled=true"]
+    # In a long run, the Kafka group of shop.py would fall far behind in the stream `audit`.
+    settings = [*WITH_MQTT, "stream.enabled=true", "kafka.enabled=true",
+                "warren.diagnose.ignored_queues=^audit"]
     with running(1, SHARED_PORT, settings=settings) as cluster, Shop(cluster):
         yield cluster
 
