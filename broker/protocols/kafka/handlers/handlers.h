@@ -32,17 +32,17 @@ void handle(Call<struct IncrementalAlterConfigsRequest> call);
 void handle(Call<struct DescribeAclsRequest> call);
 
 // Groups.
-void handle(const Call<struct FindCoordinatorRequest>& call);
-void handle(const Call<struct JoinGroupRequest>& call);
-void handle(const Call<struct SyncGroupRequest>& call);
-void handle(const Call<struct HeartbeatRequest>& call);
-void handle(const Call<struct LeaveGroupRequest>& call);
-void handle(const Call<struct OffsetCommitRequest>& call);
+void handle(Call<struct FindCoordinatorRequest> call);
+void handle(Call<struct JoinGroupRequest> call);
+void handle(Call<struct SyncGroupRequest> call);
+void handle(Call<struct HeartbeatRequest> call);
+void handle(Call<struct LeaveGroupRequest> call);
+void handle(Call<struct OffsetCommitRequest> call);
 void handle(Call<struct OffsetFetchRequest> call);
-void handle(const Call<struct OffsetDeleteRequest>& call);
-void handle(const Call<struct DescribeGroupsRequest>& call);
+void handle(Call<struct OffsetDeleteRequest> call);
+void handle(Call<struct DescribeGroupsRequest> call);
 void handle(Call<struct ListGroupsRequest> call);
-void handle(const Call<struct DeleteGroupsRequest>& call);
+void handle(Call<struct DeleteGroupsRequest> call);
 
 // The connection itself.
 void handle(Call<struct ApiVersionsRequest> call);
