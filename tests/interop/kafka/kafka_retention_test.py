@@ -4,6 +4,7 @@ import pytest
 import timing
 from confluent_kafka import KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic, OffsetSpec
+from kafka_client import KafkaClient
 from kafka_cluster import KafkaCluster
 from stream_peer import Code, StreamPeer
 from warren_cluster import wait_until
@@ -72,19 +73,49 @@ def test_an_expired_topic_is_empty_and_goes_on_at_its_end(admin, producer, creat
         wait_until(lambda end=end: bounds(admin, topic) == (end, end))
 
 
-def test_a_restore_keeps_the_start_and_the_end(tmp_path):
+@pytest.fixture(scope="module")
+def node():
     cluster = KafkaCluster(nodes=1, settings=["kafka.advertised_host=127.0.0.1"])
     try:
-        servers = {"bootstrap.servers": cluster.start().bootstrap_servers()}
-        admin = AdminClient(servers)
-        for topic, start in (("emptied", -1), ("shortened", 4)):
-            result_of(admin.create_topics([NewTopic(topic, 1)]))
-            fill(lambda settings: Producer(servers | settings), topic, 10)
-            delete_below(admin, topic, start)
-        cluster.ctl(1, "backup", "--share", "100", str(tmp_path))
-        for topic, expected in (("emptied", (10, 10)), ("shortened", (4, 10))):
-            cluster.ctl(1, "restore", "--vhost", "/", "--queue", f"{topic}-0", "--to-queue",
-                        f"{topic}.copy", str(tmp_path))
-            assert bounds(admin, f"{topic}.copy") == expected
+        yield cluster.start()
     finally:
         cluster.destroy()
+
+
+def restore(node, stream, folder, *options):
+    return node.ctl(1, "restore", "--vhost", "/", "--queue", stream, *options, str(folder))
+
+
+def test_a_restore_keeps_the_start_and_the_end(node, tmp_path):
+    servers = {"bootstrap.servers": node.bootstrap_servers()}
+    admin = AdminClient(servers)
+    for topic, start in (("emptied", -1), ("shortened", 4)):
+        result_of(admin.create_topics([NewTopic(topic, 1)]))
+        fill(lambda settings: Producer(servers | settings), topic, 10)
+        delete_below(admin, topic, start)
+    node.ctl(1, "backup", "--share", "100", str(tmp_path))
+    for topic, expected in (("emptied", (10, 10)), ("shortened", (4, 10))):
+        restore(node, f"{topic}-0", tmp_path, "--to-queue", f"{topic}.copy")
+        assert bounds(admin, f"{topic}.copy") == expected
+
+
+def test_a_restore_knows_the_retention_of_topics(node, tmp_path):
+    with KafkaClient(node.kafka_address(1)) as client:
+        client.create_topic("saved", 2, {"retention.ms": "-1"})
+        client.create_topic("small", 1, {"retention.bytes": "1"})
+        client.create_topic("brief", 1, {"retention.ms": "0"})
+        for topic in ("saved", "saved", "small"):
+            client.produce(topic, 0, [b"record"])
+        node.ctl(1, "backup", "--share", "100", str(tmp_path))
+        with pytest.raises(AssertionError, match="which its length limit could drop"):
+            restore(node, "saved-0", tmp_path, "--to-queue", "small-0", "--append")
+        with pytest.raises(AssertionError, match="of its 2 messages, because of its topic's"):
+            restore(node, "saved-0", tmp_path, "--to-queue", "brief-0")
+
+        # The topic's setting must override the policy before the records arrive.
+        node.ctl(1, "set_policy", "tiny", "^saved", '{"max-age": "1s"}')
+        admin = AdminClient({"bootstrap.servers": node.bootstrap_servers()})
+        result_of(admin.delete_topics(["saved"]))
+        assert "Restored 2 messages" in restore(node, "saved-0", tmp_path)
+        assert client.settings_of("saved", "retention.ms") == {"retention.ms": "-1"}
+        assert bounds(admin, "saved") == (0, 2)

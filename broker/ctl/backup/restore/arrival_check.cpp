@@ -151,6 +151,14 @@ class ArrivalCheck {
           if (!is_stream_row(queue)) counts.ttl_ms = effective_limit(queue, "message-ttl");
         }
     }
+    return read_topic_limits();
+  }
+
+  Checked<> read_topic_limits() {
+    if (std::ranges::none_of(counts_, is_stream_row, &Counts::queue)) return {};
+    const auto definitions = call_node(options_, {"GET", "/api/definitions", ""});
+    if (!definitions) return std::unexpected(definitions.error());
+    topic_limits_ = TopicLimits(definitions->body);
     return {};
   }
 
@@ -212,7 +220,8 @@ class ArrivalCheck {
   }
 
   Checked<> check_stream(const Destination& to, const Counts& counts) {
-    bool has_retention = false, is_as_saved = true;
+    const TopicLimit of_topic = topic_limits_.of(to.vhost, to.name);
+    bool has_retention = of_topic.drops_records(), is_as_saved = of_topic == to.topic_limit;
     for (const std::string key : retention_keys) {
       const json::value& own = json_util::member(at(counts.queue, "arguments"), "x-" + key);
       const bool is_of_policy =
@@ -229,7 +238,8 @@ class ArrivalCheck {
       arrivals_.restored -= counts.stored - *kept;
       arrivals_.expired += counts.stored - *kept;
     } else {
-      add_shortfall(to, counts, *kept, "retention");
+      add_shortfall(to, counts, *kept,
+                    of_topic.drops_records() ? "topic's retention" : "retention");
     }
     return {};
   }
@@ -256,6 +266,7 @@ class ArrivalCheck {
   const RestorePlan& plan_;
   const RestorePeriod period_;
   std::vector<Counts> counts_;  // by target
+  TopicLimits topic_limits_;    // of the target
   Arrivals arrivals_;
 };
 

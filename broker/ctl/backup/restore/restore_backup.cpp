@@ -101,6 +101,7 @@ class RestoreRun {
     auto plan = plan_restore(saved, present->body, selection_);
     if (!plan) return std::unexpected(plan.error());
     plan_ = *std::move(plan);
+    present_limits_ = TopicLimits(present->body);
     if (!journal_.is_supported() &&
         std::ranges::any_of(items_at(plan_.definitions, "bindings"), needs_exact_import))
       plan_.warnings.emplace_back(
@@ -144,7 +145,8 @@ class RestoreRun {
       if (!takes_batches(queue->body)) without_batches_.insert(to.target);
       to.has_messages = *messages > 0;
       if (to.has_messages) entry_.appended.insert(id);
-      if (to.has_messages && drops_oldest(queue->body))
+      if (to.has_messages &&
+          (drops_oldest(queue->body) || present_limits_.of(to.vhost, to.name).limits_bytes()))
         return failure(
             fmt::format("queue '{}' in virtual host '{}' holds {} messages, which its length limit "
                         "could drop to make room. Restore under another name",
@@ -255,6 +257,7 @@ class RestoreRun {
   RestoreJournal::Entry entry_;
   bool is_resumed_ = false;
   RestorePlan plan_;
+  TopicLimits present_limits_;  // of the target, before the restore
   std::optional<SavedRecords> records_;
   std::set<std::size_t> without_batches_;  // existing targets that cannot store them
   DefinitionWriter definitions_{options_, plan_, selection_};

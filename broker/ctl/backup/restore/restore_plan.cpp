@@ -35,6 +35,12 @@ bool is_operator_policy_row(const json::value& row) {
   return text_at(row, "component") == "operator_policy";
 }
 
+bool has_stream(const json::value& topic, std::string_view stream) {
+  const json::array& partitions = items_at(topic, "partitions");
+  return partitions.empty() ? text_at(topic, "name") == stream
+                            : std::ranges::count(partitions, json::value(stream)) > 0;
+}
+
 // Without their vhost, so that those of two vhosts can be compared.
 std::vector<json::object> policies_in(const json::value& definitions, const std::string& vhost) {
   std::vector<json::object> policies;
@@ -49,11 +55,14 @@ std::vector<json::object> policies_in(const json::value& definitions, const std:
 class Planner {
  public:
   Planner(const json::value& saved, const json::value& present, const Selection& selection)
-      : saved_(saved), selection_(selection) {
+      : saved_(saved), selection_(selection), saved_limits_(saved) {
     if (!selection.vhost || !present.is_object()) return;
     for (const auto& section : present.get_object())
       for (const json::value& row : items_of(section.value()))
         present_.insert(identity_of(section.key(), row));
+    for (const json::value& row : items_at(present, "warren_topics"))
+      if (!at(row, "partitions").is_null())
+        super_streams_.insert(identity_of("warren_topics", row));
     for (const json::value& row : items_at(present, "vhosts"))
       if (json_util::count_at(row, "queue_id")) retaining_.insert(text_at(row, "name"));
     const std::vector<json::object> known = policies_in(saved, *selection.vhost);
@@ -125,9 +134,7 @@ class Planner {
     if (kind == "bindings")
       return recreates_queue() && text_at(row, "destination_type") == "queue" &&
              text_at(row, "destination") == *selection_.queue;
-    // A partition that is restored alone joins its topic through its binding.
-    if (kind == "warren_topics")
-      return name == *selection_.queue && recreates_queue() && at(row, "partitions").is_null();
+    if (kind == "warren_topics") return recreates_queue() && has_stream(row, *selection_.queue);
     if (kind == "exchanges") return sources_.contains(name);
     return kind == "vhosts" || (kind == "queues" && name == *selection_.queue);
   }
@@ -153,8 +160,27 @@ class Planner {
         arguments->get_object().emplace("x-queue-type", text_at(row, "type"));
   }
 
+  // A stream that is declared again joins its topic before it gets records, which another retention
+  // could drop. Returns false if the topic exists, and gets no stream.
+  bool adapt_partitions(json::object& topic, bool exists) const {
+    json::array& partitions = topic["partitions"].as_array();
+    if (!exists && !selection_.queue) return true;
+    for (json::value& name : partitions)
+      if (!declared_.contains(
+              identity_of("queues", json::object{{"vhost", topic["vhost"]}, {"name", name}})))
+        name = "";
+    if (!exists) return true;
+    while (!partitions.empty() && partitions.back() == "")
+      partitions.pop_back();
+    const bool has_partitions = !partitions.empty();
+    for (const char* member : {"id", "settings", "default_retention_ms"})
+      topic.erase(member);
+    return has_partitions;
+  }
+
   // An existing history or retained store is not changed, because its messages may be newer.
-  void add_destination(std::string_view kind, const json::object& row, bool exists) {
+  void add_destination(std::string_view kind, const json::object& row, bool exists,
+                       const TopicLimit& topic_limit) {
     const auto id = json_util::count_at(row, "queue_id");
     if (!id || (kind == "vhosts" && selection_.queue)) return;
     const std::string name = text_at(row, "name");
@@ -176,11 +202,15 @@ class Planner {
     to.target = known->second;
     to.is_secondary = !is_new;
     if (text_at(row, "type") == "stream") to.stream_arguments = json_util::member(row, "arguments");
+    to.topic_limit = topic_limit;
     plan_.destinations[*id] = std::move(to);
     plan_.groups.insert(integer_at(row, "group"));
   }
 
   void add(std::string_view kind, json::object row) {
+    const TopicLimit topic_limit =
+        kind == "queues" ? saved_limits_.of(text_at(row, "vhost"), text_at(row, "name"))
+                         : TopicLimit();
     if (kind == "bindings") add_hash_id(row);
     if (selection_.to_vhost && kind == "global_parameters")
       row["name"] = counts_nacks_parameter(*selection_.to_vhost);
@@ -193,8 +223,11 @@ class Planner {
         row["destination"] = queue_name(text_at(row, "destination"));
     }
     const std::string identity = identity_of(kind, row);
-    const bool exists = kind != "bindings" && present_.contains(identity);
-    add_destination(kind, row, exists);
+    bool exists = kind != "bindings" && present_.contains(identity);
+    add_destination(kind, row, exists, topic_limit);
+    if (kind == "warren_topics" && !items_at(row, "partitions").empty() &&
+        (!exists || super_streams_.contains(identity)))
+      exists = !adapt_partitions(row, exists);
     if (exists || (kind == "queues" && !declared_.insert(identity).second)) return;
     if (text_at(row, "component") == shovel::component && row["value"].is_object()) {
       row["value"].get_object()[shovel::paused_key] = true;
@@ -206,7 +239,9 @@ class Planner {
 
   const json::value& saved_;
   const Selection& selection_;
+  const TopicLimits saved_limits_;
   std::set<std::string> present_, declared_;  // identities
+  std::set<std::string> super_streams_;       // the identities of those that the target has
   std::set<std::string> vhosts_, sources_;    // names
   std::set<std::string> retaining_;           // the target's vhosts that have a retained store
   std::set<Name> hashing_;                    // the backup's exchanges that use hash ids

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "broker/ctl/backup/files.h"
+#include "broker/ctl/backup/restore/topic_limits.h"
 
 namespace warren::ctl::backup {
 
@@ -28,6 +29,7 @@ struct Destination {
   std::size_t target = 0;                 // its place in RestorePlan::targets
   bool is_secondary = false;              // an earlier destination has the same target
   boost::json::value stream_arguments{};  // in the backup; null unless it was a stream
+  TopicLimit topic_limit{};               // in the backup
 };
 
 struct RestorePlan {

@@ -83,6 +83,29 @@ TEST(RestorePlan, AnOlderBackupGetsHashIdsAndLosesAFillingPolicy) {
   EXPECT_FALSE(plan.definitions.contains("parameters"));
 }
 
+TEST(RestorePlan, ARecreatedPartitionJoinsItsTopicBeforeItGetsRecords) {
+  const boost::json::value saved = json_util::parsed(R"({"vhosts": [{"name": "v"}],
+    "queues": [{"vhost": "v", "name": "t-0", "queue_id": 1},
+               {"vhost": "v", "name": "t-1", "queue_id": 2}],
+    "warren_topics": [{"vhost": "v", "name": "t", "id": "i", "partitions": ["t-0", "t-1"],
+                       "settings": {"retention.ms": " 5"}}]})");
+  const auto topics_of = [&](const Selection& selection, std::string_view present) {
+    const RestorePlan plan = plan_restore(saved, json_util::parsed(present), selection).value();
+    EXPECT_EQ(plan.destinations.at(1).topic_limit, TopicLimit{.age_ms = 5});
+    return boost::json::value(items_at(plan.definitions, "warren_topics"));
+  };
+  EXPECT_EQ(topics_of({"v", "t-0"}, "{}"), json_util::parsed(R"([{"vhost": "v", "name": "t",
+    "id": "i", "partitions": ["t-0", ""], "settings": {"retention.ms": " 5"}}])"));
+  constexpr char has_other[] = R"({"queues": [{"vhost": "v", "name": "t-1"}],
+    "warren_topics": [{"vhost": "v", "name": "t", "partitions": ["", "t-1"]}]})";
+  for (const Selection& selection : {Selection{"v"}, Selection{"v", "t-0"}})
+    EXPECT_EQ(topics_of(selection, has_other),
+              json_util::parsed(R"([{"vhost": "v", "name": "t", "partitions": ["t-0"]}])"));
+  EXPECT_EQ(topics_of({"v"}, R"({"warren_topics": [{"vhost": "v", "name": "t"}]})"),
+            json_util::parsed("[]"))
+      << "a plain stream is that topic";
+}
+
 TEST(RestorePlan, RefusesNamesThatTheBackupLacks) {
   EXPECT_FALSE(plan_of({"w"}));
   EXPECT_FALSE(plan_of({"v", "r"}));
