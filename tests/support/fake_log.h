@@ -67,6 +67,8 @@ class FakeLog final : public service::Log {
       return true;
     });
   }
+  // Keeps the rows below that offset, as a stream does for a moment after a queue::StreamTrim.
+  void start_at(QueueId stream, Ordinal offset) { streams_[stream].start = offset; }
   void pause(QueueId stream, bool is_paused) {
     streams_[stream].is_paused = is_paused;
     serve_later();

@@ -160,6 +160,7 @@ void ChunkReader::on_page(Result<service::LogPage> page, std::uint32_t page_byte
   if (!page) return back_off(page.error());
   unused_since_ = never;
   if (!slot_.may_keep(*page, page_bytes)) return;
+  std::erase_if(page->items, [&](const auto& item) { return item.row.end() <= page->first; });
   const std::span items(page->items);
   group_ = page->group;
   if (!items.empty())
@@ -177,7 +178,7 @@ void ChunkReader::on_page(Result<service::LogPage> page, std::uint32_t page_byte
     add_batch(items[at++], page->first, converted_bytes);
     if (is_backing_off_) return;
   }
-  next_ = page->next;
+  next_ = std::max(page->next, page->first);
   page_memory_.set(page_.empty() ? 0 : bytes);
   if (page_.empty()) slot_.release();
   ports_.on_progress();

@@ -182,6 +182,14 @@ TEST_F(ChunkReading, RecordsBelowTheStartOfTheStreamAreNotSent) {
   EXPECT_EQ(data_of(chunk), body.substr(5004));
 }
 
+TEST_F(ChunkReading, DeletedMessagesAreNotSentWhileTheirRowsRemain) {
+  for (int i = 0; i < 4; ++i)
+    append_message();
+  log.start_at(stream, Ordinal(3));
+  open();
+  EXPECT_EQ(read_all(), (Spans{{3, 1}}));
+}
+
 TEST_F(ChunkReading, MessagesAreJoinedUpToAGapABatchALargeBodyOrALaterTime) {
   append_message();
   append_message();
