@@ -88,7 +88,7 @@ std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& 
   bool trimmed = false;
   std::size_t dropped = trim_tail(record, now, effects);
   if (record.index) dropped += record.index->expire(now, max_drops_per_step, effects);
-  for (std::size_t left = max_drops_per_step; left > 0 && !record.messages.empty(); --left) {
+  for (std::size_t left = max_drops_per_step; left > 0 && record.messages.rows() > 0; --left) {
     const auto first = first_row(record);
     const bool is_newest = record.messages.rows() == 1;
     const bool too_old = age_limit.excludes(*first) && (!is_newest || retention.may_become_empty);
@@ -97,7 +97,7 @@ std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& 
     if (!too_old && (!too_much || is_newest) && first->end() > record.stream->first()) break;
     if (has_holds() && holds_.keeps(record.id, first->offset, now, record.messages.octets())) break;
     drop(record, message_of(*first), effects);
-    record.stream->trim(record.messages.empty() ? record.messages.top().next : first->end());
+    record.stream->trim(is_newest ? record.messages.top().next : first->end());
     ++dropped;
     trimmed = true;
   }

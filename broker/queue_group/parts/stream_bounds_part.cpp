@@ -17,6 +17,8 @@ bool rows_tell_bounds(const queue::QueueRecord& stream) {
   const auto first = queue::first_row(stream);
   const auto last = queue::last_row(stream);
   if (!first || !last) return end == Ordinal();
+  // The rows are listed later, when retention may have dropped them all.
+  if (stream.settings->stream->may_become_empty) return false;
   // A restore does not raise the start of a cleaned stream to its first row.
   const Ordinal restored_start = stream.settings->stream->cleans_keys ? Ordinal() : first->offset;
   return start == restored_start && end == last->end();

@@ -122,6 +122,27 @@ TEST_F(StreamBounds, AnEmptyStreamIsRestoredWithItsEnd) {
   EXPECT_EQ(range_of(target), Range(10, 10));
 }
 
+TEST_F(StreamBounds, ATopicThatExpiresDuringABackupIsRestoredWithItsEnd) {
+  create({.max_age_ms = 1000, .may_become_empty = true});
+  append(group, 10);
+  EXPECT_EQ(restore_state(), 1);
+  EXPECT_EQ(range_of(target), Range(0, 10));
+}
+
+TEST_F(StreamBounds, ABatchWithoutRecordsExpires) {
+  create({.max_age_ms = 1000, .may_become_empty = true});
+  const std::string header =
+      log::BatchHeader{.format = NativeFormat::record_batch, .records = 3}.encode();
+  queue::Publish publish;
+  publish.content = {.body = "head", .native = header};
+  publish.queues = {id};
+  group.send({publish});
+  ASSERT_EQ(rows(), 1u);
+  run_timers(300);
+  EXPECT_EQ(rows(), 0u);
+  EXPECT_EQ(range_of(group), Range(3, 3));
+}
+
 TEST_F(StreamBounds, ARestoreHidesNoBatchThatTheTargetHas) {
   create();
   append(group, 10, 2);
