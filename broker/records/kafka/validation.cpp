@@ -17,9 +17,8 @@ using enum BatchFault;
 // All formats have their version at this place.
 constexpr std::size_t magic_at = 16;
 
-std::unexpected<BatchRefusal> refuse_batch(BatchFault fault, std::string text,
-                                           std::optional<std::uint32_t> record = {}) {
-  return std::unexpected(BatchRefusal{fault, std::move(text), record});
+std::unexpected<BatchRefusal> refuse_batch(BatchFault fault, std::string text) {
+  return std::unexpected(BatchRefusal{fault, std::move(text)});
 }
 
 std::expected<BatchHead, BatchRefusal> read_intact_head(std::string_view batch,
@@ -67,24 +66,42 @@ Step check_head(const BatchHead& head, const BatchRules& rules) {
   return {};
 }
 
+bool allows_timestamp(const BatchRules& rules, std::int64_t time) {
+  return (time >= rules.min_timestamp_ms && time <= rules.max_timestamp_ms) ||
+         time == no_timestamp || rules.append_time_ms;
+}
+
+// As in Kafka, a wrong timestamp decides the batch's error if keys are missing too.
+BatchRefusal refusal_of_records(std::vector<RefusedRecord> records,
+                                std::optional<std::int64_t> wrong_time, const BatchRules& rules) {
+  if (records.size() > max_refused_records) records = std::vector<RefusedRecord>();
+  if (!wrong_time)
+    return {invalid_record, "a record of a compacted topic must have a key", std::move(records)};
+  return {invalid_timestamp,
+          fmt::format("the timestamp {} is outside the topic's range of {} to {}", *wrong_time,
+                      rules.min_timestamp_ms, rules.max_timestamp_ms),
+          std::move(records)};
+}
+
 // The head has as many records as offsets, so the reader accepts only the deltas 0, 1, 2 and so on.
 // Returns the highest timestamp.
 std::expected<std::int64_t, BatchRefusal> check_records(RecordReader& reader,
                                                         const BatchRules& rules) {
   std::int64_t highest_ms = no_timestamp;
+  std::vector<RefusedRecord> refused;
+  std::optional<std::int64_t> wrong_time;
   std::uint32_t index = 0;
-  for (Record record; reader.next(record); ++index) {
-    if (rules.needs_keys && !record.key)
-      return refuse_batch(invalid_record, "a record of a compacted topic must have a key", index);
-    const std::int64_t time = record.timestamp_ms;
-    if ((time < rules.min_timestamp_ms || time > rules.max_timestamp_ms) && time != no_timestamp &&
-        !rules.append_time_ms)
-      return refuse_batch(invalid_timestamp,
-                          fmt::format("the timestamp {} is outside the topic's range of {} to {}",
-                                      time, rules.min_timestamp_ms, rules.max_timestamp_ms),
-                          index);
-    highest_ms = std::max(highest_ms, time);
+  for (Record record; refused.size() <= max_refused_records && reader.next(record); ++index) {
+    if (rules.needs_keys && !record.key) {
+      refused.push_back({index, invalid_record});
+    } else if (!allows_timestamp(rules, record.timestamp_ms)) {
+      refused.push_back({index, invalid_timestamp});
+      wrong_time = record.timestamp_ms;
+    }
+    highest_ms = std::max(highest_ms, record.timestamp_ms);
   }
+  if (!refused.empty())
+    return std::unexpected(refusal_of_records(std::move(refused), wrong_time, rules));
   const Result<void> read = reader.result();
   if (read) return highest_ms;
   return refuse_batch(reader.fault() == RecordReader::Fault::too_large ? too_large : invalid_record,

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/log/batch_header.h"
 
@@ -25,10 +26,21 @@ enum class BatchFault : std::int16_t {
   invalid_record = 87,
 };
 
+// A record that breaks a rule of its topic.
+struct RefusedRecord {
+  std::uint32_t index = 0;
+  BatchFault fault = BatchFault::invalid_record;  // it has no key; or `invalid_timestamp`
+
+  bool operator==(const RefusedRecord&) const = default;
+};
+
+inline constexpr std::size_t max_refused_records = 10'000;
+
 struct BatchRefusal {
   BatchFault fault = BatchFault::corrupt;
   std::string text;
-  std::optional<std::uint32_t> record{};  // the index of the first record that is at fault
+  // Clients take the other records for valid, so this has all that are at fault, or none.
+  std::vector<RefusedRecord> records{};
 };
 
 struct BatchRules {

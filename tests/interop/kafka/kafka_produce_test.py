@@ -115,6 +115,24 @@ def test_each_partition_of_a_request_has_its_own_result(peer, create_topic, chan
     assert write(client, topic, good).offset == 2
 
 
+def test_a_refusal_names_all_records_at_fault_or_none(peer, create_topic):
+    topic = create_topic(1, {"cleanup.policy": "compact",
+                             "message.timestamp.after.max.ms": "3600000"})
+    good, keyless, future = Record(b"v", b"k"), Record(b"v"), Record(b"v", b"k", timestamp=2**50)
+    client = peer()
+
+    def refusals(*batches):
+        partitions = [{"index": 0, "records": record_batch(records)} for records in batches]
+        response = client.call(PRODUCE, 9, topics=[{"name": topic, "partitions": partitions}])
+        return [(one.error, [fault.index for fault in one.faults])
+                for one in response.topics[0].partitions]
+
+    assert refusals([keyless, good, keyless], [good, keyless, future, good, keyless]) == [
+        (87, [0, 2]), (32, [1, 2, 4])]
+    assert refusals([keyless] * 10_001, [keyless] * 9_999, [keyless] * 2, [keyless]) == [
+        (87, []), (87, list(range(9_999))), (87, []), (87, [0])]
+
+
 def test_without_acks_an_error_closes_the_connection_and_a_close_loses_nothing(peer, consumer,
                                                                                topic):
     client = peer()

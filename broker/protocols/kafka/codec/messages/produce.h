@@ -17,7 +17,7 @@ namespace warren::kafka {
 struct ProduceResponse {
   struct RecordError {
     std::int32_t index = 0;  // in its batch
-    std::optional<std::string> message;
+    std::optional<std::string_view> message;
 
     static void fields(auto& self, auto& io) { io(self.index, self.message); }
   };

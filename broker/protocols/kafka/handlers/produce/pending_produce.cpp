@@ -41,6 +41,12 @@ records::kafka::BatchRules batch_rules_of(const catalog::TopicSettings& topic, V
   return rules;
 }
 
+std::string_view reason_of(const records::kafka::RefusedRecord& record) {
+  return record.fault == records::kafka::BatchFault::invalid_timestamp
+             ? "the record's timestamp is outside the topic's range"
+             : "a record of a compacted topic must have a key";
+}
+
 std::optional<log::ProducerSequence> claimed_sequence(std::string_view batch) {
   const auto head = records::kafka::BatchHead::decode(batch);
   if (!head || head->producer_id < 0 || head->producer_epoch < 0 || head->base_sequence < 0)
@@ -107,9 +113,15 @@ void PendingProduce::add_topic(const ProduceRequest::Topic& topic,
 
 void PendingProduce::set_error(ProduceResponse::Partition& result, ProduceError error) {
   result.error = error.code;
-  if (error.record)
-    result.record_errors.push_back({static_cast<std::int32_t>(*error.record), error.text});
   result.message = std::move(error.text);
+  // Without the list, a client gives the partition's error to each record.
+  const std::size_t count = error.refused_records.size();
+  if (refused_records_ + count > records::kafka::max_refused_records) return;
+  refused_records_ += count;
+  memory_.add(static_cast<std::int64_t>(count * sizeof(ProduceResponse::RecordError)));
+  result.record_errors.reserve(count);
+  for (const records::kafka::RefusedRecord& record : error.refused_records)
+    result.record_errors.push_back({static_cast<std::int32_t>(record.index), reason_of(record)});
 }
 
 // Replicas do not keep the append time of a batch that may be repeated.

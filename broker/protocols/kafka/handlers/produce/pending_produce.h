@@ -53,7 +53,7 @@ class PendingProduce {
 
  private:
   void add_topic(const ProduceRequest::Topic& topic, std::vector<Permission>& permissions);
-  static void set_error(ProduceResponse::Partition& result, ProduceError error);
+  void set_error(ProduceResponse::Partition& result, ProduceError error);
   void finish(PartitionWrite& write);
   void close_on_error() const;
 
@@ -62,6 +62,7 @@ class PendingProduce {
   std::vector<records::kafka::BatchRules> rules_;  // of each topic that exists and has partitions
   std::vector<PartitionWrite> writes_;
   std::size_t undecided_ = 0;
+  std::size_t refused_records_ = 0;  // that the response names
   BootTime deadline_{};
   service::Charge memory_;
 };

@@ -2,19 +2,19 @@
 // Pure. docs/internals/decisions/0052-sequenced-producers.md.
 #pragma once
 
-#include <cstdint>
-#include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/protocols/kafka/codec/error_code.h"
 #include "broker/queue/client_command.h"
+#include "broker/records/kafka/validation.h"
 
 namespace warren::kafka {
 
 struct ProduceError {
   ErrorCode code = ErrorCode::unknown_server_error;
   std::string text;
-  std::optional<std::uint32_t> record{};  // the index of the record that is at fault
+  std::vector<records::kafka::RefusedRecord> refused_records{};
 };
 
 // REQUIRES: the outcome is neither `ok` nor `repeated`.

@@ -28,7 +28,8 @@ ProduceError refusal_error(records::kafka::BatchRefusal refusal, std::string_vie
   const auto head = records::kafka::BatchHead::decode(batch);
   if (refusal.fault == records::kafka::BatchFault::invalid_record && head && head->is_control())
     return transactions_error();
-  return {static_cast<ErrorCode>(refusal.fault), std::move(refusal.text), refusal.record};
+  return {static_cast<ErrorCode>(refusal.fault), std::move(refusal.text),
+          std::move(refusal.records)};
 }
 
 ProduceError permission_error(Verdict verdict, const service::Client& client, QueueId id) {

@@ -90,10 +90,10 @@ TEST(RecordBatchCheck, TheRulesOfATopicNameTheRecordAtFault) {
   const std::string batch = encode_batch(three_records, head_with(Compression::lz4));
   const BatchRefusal keyless = check_record_batch(batch, {.needs_keys = true}).error();
   EXPECT_EQ(keyless.fault, BatchFault::invalid_record);
-  EXPECT_EQ(keyless.record, 1u);
+  EXPECT_EQ(keyless.records.at(0).index, 1u);
   EXPECT_EQ(error_of(batch, {.min_timestamp_ms = 500, .max_timestamp_ms = 900}), 0);
   EXPECT_EQ(error_of(batch, {.min_timestamp_ms = 501}), 32);
-  EXPECT_EQ(check_record_batch(batch, {.max_timestamp_ms = 899}).error().record, 1u);
+  EXPECT_EQ(check_record_batch(batch, {.max_timestamp_ms = 899}).error().records.at(0).index, 1u);
   EXPECT_EQ(error_of(encode_batch({{0, no_timestamp}}), {.min_timestamp_ms = 501}), 0);
 }
 
