@@ -170,7 +170,8 @@ def test_producers_get_different_ids_and_no_transactions(peer, producer):
     assert peer().call(INIT_PRODUCER_ID, 4, transaction="t").error == 53
     with pytest.raises(KafkaException) as refused:
         producer({"transactional.id": "t"}).init_transactions(timing.HANG_S)
-    assert refused.value.args[0].code() == KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+    assert refused.value.args[0].code() == KafkaError.CLUSTER_AUTHORIZATION_FAILED
+    assert "transactions are not supported" in refused.value.args[0].str()
 
 
 def test_a_retry_through_another_node_is_recognised_after_the_records_are_gone(peer, admin, topic):

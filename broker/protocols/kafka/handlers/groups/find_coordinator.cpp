@@ -21,13 +21,14 @@ void answer_coordinators(const Call<FindCoordinatorRequest>& call, FoundCoordina
 }
 
 // Clients give up at once after these errors. They would retry coordinator_not_available for ever.
+// With transactional_id_authorization_failed, Java's producer would not show the message.
 void refuse_key_type(const Call<FindCoordinatorRequest>& call) {
   const bool is_transaction =
       call.request().key_type == FindCoordinatorRequest::KeyType::transaction;
   FoundCoordinators found;
   for (const std::string_view key : call.request().keys)
     found.push_back({.key = key,
-                     .error = is_transaction ? ErrorCode::transactional_id_authorization_failed
+                     .error = is_transaction ? ErrorCode::cluster_authorization_failed
                                              : ErrorCode::invalid_request});
   if (!found.empty())
     found.front().message = is_transaction
