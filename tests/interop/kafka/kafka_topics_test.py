@@ -98,7 +98,7 @@ def test_every_node_shows_each_change_when_it_is_answered(cluster, admin, peer, 
         assert log.count(action) == 1, action
 
 
-def test_the_admin_client_describes_the_cluster(admin, topic):
+def test_the_admin_client_describes_the_cluster(cluster, admin, topic):
     described = admin.describe_cluster(include_authorized_operations=True).result(timing.HANG_S)
     assert [node.id for node in described.nodes] == [1, 2, 3]
     assert described.cluster_id == admin.list_topics(timeout=timing.HANG_S).cluster_id
@@ -108,6 +108,7 @@ def test_the_admin_client_describes_the_cluster(admin, topic):
     broker = result_of(admin.describe_configs([ConfigResource("broker", "2")]))
     assert [broker[key].value for key in ("node.id", "default.replication.factor",
                                           "min.insync.replicas")] == ["2", "3", "2"]
+    assert broker["advertised.listeners"].value == f"PLAINTEXT://{cluster.bootstrap_servers(2)}"
     everything = AclBindingFilter(ResourceType.ANY, None, ResourcePatternType.ANY, None, None,
                                   AclOperation.ANY, AclPermissionType.ANY)
     try:

@@ -69,6 +69,13 @@ DescribedConfigs topic_configs(const Call<DescribeConfigsRequest>& call, std::st
   return configs;
 }
 
+// As in Metadata, a client learns only the address that belongs to its own listener.
+std::string advertised_url(const Listener& listener) {
+  const bool is_tls = listener.kind == config::kafka_plugin.tls_listener.name;
+  const config::Endpoint address{.host = listener.address.host, .port = listener.address.port};
+  return fmt::format("{}://{}", is_tls ? "SSL" : "PLAINTEXT", address.text());
+}
+
 // The empty name stands for the settings that were altered for all brokers, and there are none.
 DescribedConfigs broker_configs(const Call<DescribeConfigsRequest>& call, std::string_view name,
                                 const catalog::TopicDefaults& defaults) {
@@ -89,6 +96,7 @@ DescribedConfigs broker_configs(const Call<DescribeConfigsRequest>& call, std::s
     if (call.request().wants_synonyms) config.synonyms = {{key, config.value, config.source}};
   };
   const std::int64_t retention_ms = settings.kafka_default_retention.count();
+  add("advertised.listeners", ConfigType::list, advertised_url(call.context().listener));
   add("auto.create.topics.enable", ConfigType::boolean, settings.kafka_auto_create_topics);
   add("broker.id", ConfigType::int32, self);
   add("compression.type", ConfigType::text, "producer");
