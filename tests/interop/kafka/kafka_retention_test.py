@@ -101,7 +101,7 @@ def test_a_restore_keeps_the_start_and_the_end(node, tmp_path):
 
 def test_a_restore_knows_the_retention_of_topics(node, tmp_path):
     with KafkaClient(node.kafka_address(1)) as client:
-        client.create_topic("saved", 2, {"retention.ms": "-1"})
+        client.create_topic("saved", 2, {"retention.bytes": "-1"})
         client.create_topic("small", 1, {"retention.bytes": "1"})
         client.create_topic("brief", 1, {"retention.ms": "0"})
         for topic in ("saved", "saved", "small"):
@@ -113,9 +113,9 @@ def test_a_restore_knows_the_retention_of_topics(node, tmp_path):
             restore(node, "saved-0", tmp_path, "--to-queue", "brief-0")
 
         # The topic's setting must override the policy before the records arrive.
-        node.ctl(1, "set_policy", "tiny", "^saved", '{"max-age": "1s"}')
+        node.ctl(1, "set_policy", "tiny", "^saved", '{"max-length-bytes": 1}')
         admin = AdminClient({"bootstrap.servers": node.bootstrap_servers()})
         result_of(admin.delete_topics(["saved"]))
         assert "Restored 2 messages" in restore(node, "saved-0", tmp_path)
-        assert client.settings_of("saved", "retention.ms") == {"retention.ms": "-1"}
+        assert client.settings_of("saved", "retention.bytes") == {"retention.bytes": "-1"}
         assert bounds(admin, "saved") == (0, 2)
