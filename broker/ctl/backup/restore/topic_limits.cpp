@@ -23,7 +23,8 @@ std::optional<std::int64_t> topic_number(const boost::json::value& settings,
 TopicLimit limit_of_topic(const boost::json::value& topic) {
   const boost::json::value& settings = json_util::member(topic, "settings");
   const boost::json::value& policy = json_util::member(settings, "cleanup.policy");
-  if (policy.is_string() && !policy.get_string().contains("delete")) return {-1, -1};
+  if (policy.is_string() && !std::string_view(policy.get_string()).contains("delete"))
+    return {-1, -1};
   TopicLimit limit{topic_number(settings, "retention.ms"),
                    topic_number(settings, "retention.bytes")};
   const boost::json::value& default_ms = json_util::member(topic, "default_retention_ms");
