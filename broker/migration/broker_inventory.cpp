@@ -139,6 +139,18 @@ std::vector<std::string> exchange_warnings(const json::value& definitions) {
   return warnings;
 }
 
+std::vector<std::string> topic_warnings(const json::value& definitions,
+                                        const BrokerInventory& destination) {
+  if (items_of(member(definitions, "warren_topics")).empty()) return {};
+  if (destination.is_rabbitmq())
+    return {
+        "RabbitMQ has no topics, so their streams lose their retention and compaction: set "
+        "policies at the destination"};
+  return {
+      "the offsets of the groups that consume topics are not migrated: reset them at the "
+      "destination before the consumers start there"};
+}
+
 Outcome<bool> is_warren(const Api& destination) {
   const Outcome<Api::Response> own = destination.request("GET", "warren/status");
   if (!own) return std::unexpected(own.error());

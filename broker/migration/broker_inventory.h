@@ -43,6 +43,10 @@ std::vector<std::string> protocol_warnings(const BrokerInventory& source,
 // Returns a sentence for each of the exchanges in `definitions` whose state is not migrated.
 std::vector<std::string> exchange_warnings(const json::value& definitions);
 
+// Returns a sentence for each thing that the topics in `definitions` lose at the destination.
+std::vector<std::string> topic_warnings(const json::value& definitions,
+                                        const BrokerInventory& destination);
+
 // Fails for a Warren without direct enqueue, which would route each message by its bindings.
 Outcome<bool> is_warren(const Api& destination);
 

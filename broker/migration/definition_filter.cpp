@@ -19,6 +19,7 @@ std::string vhost_of(std::string_view kind, const json::value& entry) {
 std::string noun_for(std::string_view kind) {
   if (kind == "policies") return "policy";
   if (kind == "bindings") return "binding from";
+  if (kind == "warren_topics") return "topic";
   if (kind == "permissions") return "the permission of user";
   if (kind == "topic_permissions") return "the topic permission of user";
   if (kind == "global_parameters") return "global parameter";
@@ -100,7 +101,8 @@ DefinitionFilter::Filtered DefinitionFilter::filter(const json::object& source,
                                   "change at the destination");
       } else if (there.contains(identity) || (seen_.empty() && is_ignored_by_import(entry))) {
         continue;
-      } else if (!seen_.empty() || kind == "queues" || kind == "exchanges") {
+      } else if (!seen_.empty() || kind == "queues" || kind == "exchanges" ||
+                 kind == "warren_topics") {
         late.push_back(entry);
       } else {
         // A resumed run cannot tell an addition at the source from a deletion at the destination.

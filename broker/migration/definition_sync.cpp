@@ -89,8 +89,9 @@ json::object movable(const json::value& definitions, const std::optional<std::st
     return (kind == "vhosts" ? name : text_at(entry, "vhost")) == *vhost;
   };
   json::object kept;
-  for (const char* kind : {"vhosts", "users", "permissions", "topic_permissions", "parameters",
-                           "global_parameters", "policies", "exchanges", "queues", "bindings"}) {
+  for (const char* kind :
+       {"vhosts", "users", "permissions", "topic_permissions", "parameters", "global_parameters",
+        "policies", "exchanges", "queues", "bindings", "warren_topics"}) {
     json::array& entries = kept[kind].emplace_array();
     for (const json::value& entry : items_of(member(definitions, kind)))
       if (belongs(kind, entry) && !is_migration_artifact(kind, entry)) entries.push_back(entry);
@@ -134,8 +135,9 @@ Outcome<> DefinitionSync::set_definitions(json::object definitions) {
   DefinitionFilter::Filtered filtered = filter_.filter(definitions_.get_object(), *there, live_);
   std::ranges::for_each(filtered.omissions, reporter_.report_omission);
   definitions_ = std::move(filtered.filling);
-  for (const char* kind : {"users", "permissions", "exchanges", "queues", "bindings", "policies",
-                           "topic_permissions", "parameters", "global_parameters"})
+  for (const char* kind :
+       {"users", "permissions", "exchanges", "queues", "warren_topics", "bindings", "policies",
+        "topic_permissions", "parameters", "global_parameters"})
     if (auto imported = import_entries(kind, filtered.late[kind].get_array()); !imported)
       return imported;
   return {};
@@ -238,7 +240,7 @@ Outcome<> DefinitionSync::import_queues() {
   Outcome<> done;
   if (std::ranges::any_of(entries("policies"), has_locator))
     done = import_unless_unbound("policies");
-  if (done) done = import_entries({"exchanges", "queues"});
+  if (done) done = import_entries({"exchanges", "queues", "warren_topics"});
   if (done) done = import_unless_unbound("bindings");
   if (done) done = import_unless_unbound("policies");
   return done ? import_migration_exchanges() : done;
@@ -320,7 +322,7 @@ Outcome<> DefinitionSync::unbind(const std::string& vhost) {
 Outcome<> DefinitionSync::activate() {
   for (auto& [vhost, routes] : routes_)
     routes = {.direct_enqueue = direct_enqueue_};
-  Outcome<> done = import_entries({"exchanges", "queues", "bindings"});
+  Outcome<> done = import_entries({"exchanges", "queues", "warren_topics", "bindings"});
   // Deleting the migration exchange removes the bindings to it, which may delete auto-delete
   // exchanges. Import the exchanges again.
   if (done && !direct_enqueue_) {

@@ -125,6 +125,9 @@ class Migration {
     loss_check_.load_definitions(moving);
     for (const std::string& warning : exchange_warnings(moving))
       warn_once(warning);
+    for (const std::string& warning : topic_warnings(moving, destination_))
+      warn_once(warning);
+    if (destination_.is_rabbitmq()) moving.get_object()["warren_topics"].emplace_array();
     if (from_rabbitmq_) sessions_.load_definitions(moving);
     const std::set<QueueName> known = std::exchange(defined_, {});
     for (const auto& [name, queue] : by_name(member(moving, "queues"))) {

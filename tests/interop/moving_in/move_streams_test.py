@@ -298,6 +298,22 @@ def test_record_batches_leave_without_their_deleted_records(places: Places) -> N
         assert as_stored(warren.chunks(b"end")) == as_stored(old.chunks(b"end"))
 
 
+def test_a_topic_keeps_its_settings_and_its_records_with_old_timestamps(places: Places) -> None:
+    _, warren = places
+    kafka = {"kafka.enabled": "true", "kafka.listeners.tcp.default": f"127.0.0.1:{KAFKA_PORT}"}
+    with start_node(PORT + 4, kafka) as other:
+        old = StreamPlace(other.wait().port, other.port + 1, warren.vhost, other.port + 3).make()
+        with KafkaClient(("127.0.0.1", KAFKA_PORT)) as client:
+            client.log_in(f"{old.vhost}:guest")
+            client.create_topic("t", 1, {"retention.ms": "3600000"})
+            for body in (b"first", b"last"):
+                client.produce("t", 0, [Record(body, timestamp=1)])
+        assert "groups that consume topics are not migrated" in move(old, warren)
+    [topic] = warren.api.get(f"definitions/{warren.vhost}")["warren_topics"]
+    assert topic["settings"] == {"retention.ms": "3600000"}
+    assert warren.api.get(f"warren/backup/streams/{warren.vhost}/t-0/bounds")["first"] == 0
+
+
 def test_the_rows_of_a_stream_are_refused_to_a_malformed_request(places: Places) -> None:
     _, new = places
     fill(new.make(), "q", 0)

@@ -102,10 +102,13 @@ awaitable<Response> get_stream_rows(Context& context, Request request) {
       if (!body) co_return body.error();
       content.body = *body;
     }
-    const queue::IndexRecord record{.kind = queue::IndexRecord::Kind::in_stream,
-                                    .number = item.row.offset.value,
-                                    .time = item.row.timestamp_ms,
-                                    .records = item.row.records};
+    // The destination's retention counts from this time, which no producer may choose.
+    const bool has_own_time = format_of(content.native) == NativeFormat::record_batch;
+    const queue::IndexRecord record{
+        .kind = queue::IndexRecord::Kind::in_stream,
+        .number = item.row.offset.value,
+        .time = has_own_time ? item.row.arrived.value : item.row.timestamp_ms,
+        .records = item.row.records};
     record.encode(out);
     queue::encode_saved_content(out, content);
   }
