@@ -1,5 +1,7 @@
 #include "broker/protocols/kafka/connection/request_table.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <vector>
 
@@ -19,10 +21,31 @@ std::shared_ptr<CallState> decode_call(ConnectionContext& context, const Request
   return state;
 }
 
+// Counts the topics, groups and other resources that a request names.
+std::size_t count_names(const auto& message) {
+  std::size_t count = 0;
+  if constexpr (requires { message.topics->size(); })
+    count += message.topics ? message.topics->size() : 0;
+  if constexpr (requires { message.topics.size(); }) count += message.topics.size();
+  if constexpr (requires { message.names.size(); }) count += message.names.size();
+  if constexpr (requires { message.resources.size(); }) count += message.resources.size();
+  if constexpr (requires { message.keys.size(); }) count += message.keys.size();
+  if constexpr (requires { message.only; }) count += count_names(message.only);
+  if constexpr (requires { message.groups.size(); })
+    for (const auto& group : message.groups)
+      count += 1 + count_names(group);
+  return count;
+}
+
 template <typename Request>
 void serve_call(const std::shared_ptr<CallState>& state) {
+  const Call<Request> call(std::static_pointer_cast<typename Call<Request>::State>(state));
+  if (const std::size_t names = count_names(call.request()); names > max_requested_names)
+    return call.context().fail(
+        fmt::format("a {} request names {} topics or groups, and the limit is {}",
+                    Request::api.name, names, max_requested_names));
   void (*const handler)(Call<Request>) = handle;
-  handler(Call<Request>(std::static_pointer_cast<typename Call<Request>::State>(state)));
+  handler(call);
 }
 
 std::int16_t key_of_type(const RequestType& type) {

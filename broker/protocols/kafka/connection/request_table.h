@@ -9,6 +9,10 @@
 
 namespace warren::kafka {
 
+// A request that names more topics and groups closes its connection. A name of a few bytes costs
+// its handler a permission check, and several hundred bytes.
+inline constexpr std::size_t max_requested_names = 50'000;
+
 struct RequestType {
   Api api;
   // Returns null if the request is malformed. Otherwise its memory is charged.

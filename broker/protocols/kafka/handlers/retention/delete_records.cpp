@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/catalog/topics/topic_directory.h"
+#include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
 #include "broker/protocols/kafka/permission_check.h"
 #include "broker/service/audit/actions.h"
@@ -121,6 +122,10 @@ class RecordDeletion : public std::enable_shared_from_this<RecordDeletion> {
 }  // namespace
 
 void handle(Call<DeleteRecordsRequest> call) {
+  std::size_t partitions = 0;
+  for (const auto& topic : call.request().topics)
+    partitions += topic.partitions.size();
+  if (!admits_partitions(call.context(), partitions)) return;
   std::make_shared<RecordDeletion>(std::move(call))->start();
 }
 

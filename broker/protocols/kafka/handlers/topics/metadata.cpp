@@ -100,6 +100,9 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
         if (rows_[i].error == ErrorCode::none && rows_[i].name && !find(rows_[i]))
           missing_.push_back(i);
     if (missing_.empty()) return check_operations();
+    // The client asks again for the others.
+    for (; missing_.size() > TopicPlanner::max_changed_topics; missing_.pop_back())
+      rows_[missing_.back()].error = ErrorCode::leader_not_available;
     TopicPlanner planner(context());
     for (const std::size_t row : missing_)
       planner.create({*rows_[row].name});

@@ -23,7 +23,9 @@ TopicPlan plan_each(const ConnectionContext& context, std::vector<Item>& items, 
   std::erase_if(items, [&](const Item& item) { return ++counts[key_of(item)] > 1; });
   TopicPlanner planner(context);
   for (const Item& item : items) {
-    if (counts[key_of(item)] > 1)
+    if (items.size() > TopicPlanner::max_changed_topics)
+      planner.refuse(ErrorCode::policy_violation, "the request changes too many topics: split it");
+    else if (counts[key_of(item)] > 1)
       planner.refuse(ErrorCode::invalid_request, "the request names it more than once");
     else
       std::invoke(plan_one, planner, item);

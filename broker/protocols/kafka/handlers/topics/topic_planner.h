@@ -37,6 +37,8 @@ class TopicPlanner {
  public:
   // Bounds the memory of one request's permission checks.
   static constexpr std::uint32_t max_new_partitions = 50'000;
+  // Bounds the memory of one request's commands and of its response, as in Kafka.
+  static constexpr std::size_t max_changed_topics = 10'000;
 
   // The arguments outlive the planner.
   TopicPlanner(const catalog::Snapshot& catalog, const std::string& vhost,

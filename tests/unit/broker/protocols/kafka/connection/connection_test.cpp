@@ -8,6 +8,8 @@
 
 #include "broker/catalog/level_4_features.h"
 #include "broker/protocols/kafka/codec/messages/produce.h"
+#include "broker/protocols/kafka/connection/request_table.h"
+#include "broker/protocols/kafka/handlers/topics/topic_planner.h"
 #include "broker/records/kafka/batch_writer.h"
 #include "tests/support/fake_door.h"
 #include "tests/support/fake_log.h"
@@ -218,6 +220,33 @@ TEST_F(KafkaConnection, BeforeItsLoginAClientThatDoesNotReadHasOneUnsentResponse
     return unsent > 0;
   }));
   EXPECT_LE(unsent, response_bytes);
+}
+
+TEST_F(KafkaConnection, ARequestWithTooManyNamesOrPartitionsClosesItsConnection) {
+  const std::size_t count = max_requested_names + 1;
+  const std::vector<std::string_view> names(count, "s");
+  MetadataRequest metadata;
+  metadata.topics.emplace(count);
+  OffsetFetchRequest offsets;
+  offsets.groups.emplace_back().topics.emplace(count);
+  DeleteRecordsRequest deletion;
+  deletion.topics.emplace_back().partitions.resize(100'001);
+  for (const std::string& input :
+       {frame(metadata), frame(offsets), frame(DeleteTopicsRequest{.names = names}, 5),
+        frame(FindCoordinatorRequest{.keys = names}), frame(deletion)}) {
+    connect();
+    peer_->send(input);
+    EXPECT_TRUE(receive().empty()) << "key " << first_key(input).value_or(-1);
+  }
+}
+
+TEST_F(KafkaConnection, ARequestThatChangesTooManyTopicsIsRefused) {
+  std::vector<std::string> names{"s"};
+  while (names.size() <= TopicPlanner::max_changed_topics)
+    names.push_back(std::to_string(names.size()));
+  connect();
+  peer_->send(frame(DeleteTopicsRequest{.names = {names.begin(), names.end()}}, 5));
+  EXPECT_EQ(expect<DeleteTopicsRequest>(0, 5).topics.at(0).error, ErrorCode::policy_violation);
 }
 
 TEST_F(KafkaConnection, IsRefusedBeforeTheUpgradeIsFinalized) {
