@@ -76,9 +76,11 @@ void check_permissions(ConnectionContext& context, std::span<const Permission> p
   if (add_permission_verdicts(context, permissions, verdicts)) return then(verdicts);
   const auto check = std::make_shared<WaitingPermissionCheck>();
   check->names.reserve(permissions.size());
-  for (const Permission& permission : permissions)
-    check->permissions.push_back(
-        {permission.right, check->names.emplace_back(permission.name), permission.resource});
+  for (const Permission& permission : permissions) {
+    if (check->names.empty() || check->names.back() != permission.name)
+      check->names.emplace_back(permission.name);
+    check->permissions.push_back({permission.right, check->names.back(), permission.resource});
+  }
   check->verdicts = std::move(verdicts);
   check->then = std::move(then);
   ++context.part<PermissionWaits>().count;

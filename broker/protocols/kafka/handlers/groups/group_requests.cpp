@@ -14,6 +14,10 @@ namespace warren::kafka {
 
 namespace {
 
+// No topic's name is this long. A longer one would be hashed and matched for each of its
+// partitions.
+constexpr std::size_t checked_topic_name_bytes = 256;
+
 struct ConnectionCoordinator final : ConnectionPart {
   explicit ConnectionCoordinator(ConnectionContext& context)
       : coordinator(coordinator_ports(context)), ran_at(context.node().reactor().now()) {
@@ -126,15 +130,15 @@ void check_partitions(ConnectionContext& context, std::vector<PartitionAccess> p
   permissions.reserve(partitions.size());
   std::optional<catalog::Topic> topic;
   for (PartitionAccess& one : partitions) {
-    if (!topic || topic->name() != one.topic)
-      topic = catalog::find_topic(context.catalog(), context.vhost(), one.topic);
+    const std::string_view name = one.topic.substr(0, checked_topic_name_bytes);
+    if (!topic || topic->name() != name)
+      topic = catalog::find_topic(context.catalog(), context.vhost(), name);
     const catalog::QueueInfo* stream = topic ? topic->partition(one.partition) : nullptr;
     if (stream != nullptr)
       one.stream = stream->id;
     else if (topic)
       stream = &topic->first_stream();
-    permissions.push_back(
-        {Right::read, stream != nullptr ? std::string_view(stream->name) : one.topic});
+    permissions.push_back({Right::read, stream != nullptr ? std::string_view(stream->name) : name});
   }
   check_permissions(
       context, permissions,

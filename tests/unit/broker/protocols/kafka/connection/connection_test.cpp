@@ -42,13 +42,16 @@ struct ConnectionTestBackend final : auth::Backend,
   std::optional<bool> check_now(const auth::AccessRequest& request) override {
     return request.resource == auth::Resource::vhost ? std::optional(true) : std::nullopt;
   }
-  void check(const auth::AccessRequest&, std::function<void(auth::Decision)> done) override {
+  void check(const auth::AccessRequest& request,
+             std::function<void(auth::Decision)> done) override {
+    longest_name = std::max(longest_name, request.name.size());
     decide = std::move(done);
   }
 
   runtime::Reactor& reactor;
   std::uint64_t token_lifetime_ms = 60'000;    // used on the reactor
   std::function<void(auth::Decision)> decide;  // used on the reactor
+  std::size_t longest_name = 0;                // used on the reactor
 };
 
 class KafkaConnection : public testing::Test {
@@ -356,6 +359,22 @@ TEST_F(KafkaConnection, ALateAuthorizerDoesNotReorderRequests) {
   decide(auth::Decision::refused);
   EXPECT_EQ(produce_error(4), ErrorCode::topic_authorization_failed);
   EXPECT_EQ(produce_error(5), ErrorCode::none);
+}
+
+TEST_F(KafkaConnection, AHugeTopicNameIsNotCheckedWholeForEachPartition) {
+  connect();
+  ASSERT_EQ(log_in("late", "late").error, ErrorCode::none);
+  const std::string name(32'000, 'n');
+  OffsetCommitRequest commit;
+  commit.group = "g";
+  commit.topics.push_back({name});
+  commit.topics.back().partitions.resize(1000);
+  peer_->send(frame(commit));
+  decide(auth::Decision::allowed);
+  decide(auth::Decision::allowed);
+  EXPECT_EQ(expect<OffsetCommitRequest>().topics.at(0).partitions.at(999).error,
+            ErrorCode::unknown_topic_or_partition);
+  EXPECT_TRUE(becomes_true([&] { return backend_->longest_name == 256; }));
 }
 
 TEST_F(KafkaConnection, AnAuthorizersOutageIsNotADenial) {
