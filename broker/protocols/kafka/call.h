@@ -42,6 +42,8 @@ class Call {
   Request& request() const { return state_->request; }
   Version version() const { return state_->frame.version; }
   std::string_view client_id() const { return state_->frame.client_id; }
+  // The request's part of service::Pool::requests.
+  std::size_t memory_bytes() const { return state_->memory.bytes(); }
 
   // False once it is answered, or the connection has gone. Answers are then ignored.
   bool is_open() const { return state_->context != nullptr; }

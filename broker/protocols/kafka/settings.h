@@ -2,7 +2,9 @@
 // what plugin.cpp derives from the configuration. Immutable once serving: any thread.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -33,6 +35,12 @@ struct Settings : protocols::ConnectionSettings, config::KafkaSettings {
   // with idempotence send at most five.
   std::size_t overlapping_requests = 64;
   std::size_t overlapping_bytes = 8u << 20;
+
+  // The node's Produce requests may always take this much memory, however many other requests wait.
+  std::size_t guaranteed_produce_bytes = 8u << 20;
+  // The memory that they take, without the small ones. All connections update it.
+  std::shared_ptr<std::atomic<std::size_t>> produce_bytes =
+      std::make_shared<std::atomic<std::size_t>>(0);
 };
 
 }  // namespace warren::kafka

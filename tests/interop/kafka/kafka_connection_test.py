@@ -1,6 +1,8 @@
 """The manual's program, logins, limits, listings, and the end of a connection."""
 
+import dataclasses
 import re
+import select
 import struct
 import subprocess
 import sys
@@ -117,6 +119,15 @@ def test_a_waiting_fetch_ends_when_its_client_has_gone(cluster, api, topic, name
             client.send(API_VERSIONS, 0)
         wait_until(lambda: connections_of(api, name))
     wait_until(lambda: not connections_of(api, name))
+
+
+def test_large_waiting_fetches_give_way_when_they_fill_the_memory_for_requests(peer, topic):
+    padded = dataclasses.replace(FETCH, request=[*FETCH.request, ("ignored", BYTES)])
+    clients = [peer(user="guest") for _ in range(4)]
+    for client in clients:
+        client.send(padded, 4, wait_ms=600_000, topics=[{"name": topic, "partitions": [{}]}],
+                    ignored=bytes(13 << 20))
+    assert select.select([client.socket for client in clients], [], [], timing.HANG_S)[0]
 
 
 def test_a_response_may_exceed_the_limit_of_unsent_output(peer, channel, name):

@@ -6,6 +6,14 @@
 
 namespace warren::kafka {
 
+namespace {
+
+bool is_large_produce(const CallState& call) {
+  return call.frame.key == produce_key && call.memory.bytes() >= service::uncharged_bytes;
+}
+
+}  // namespace
+
 bool CallQueue::admits(std::int16_t key) const {
   if (empty()) return true;
   return key == produce_key && has_produce() &&
@@ -15,6 +23,7 @@ bool CallQueue::admits(std::int16_t key) const {
 
 void CallQueue::add(std::shared_ptr<CallState> state, std::string_view name) {
   bytes_ += state->memory.bytes();
+  if (is_large_produce(*state)) *context_.settings.produce_bytes += state->memory.bytes();
   calls_.push_back({std::move(state), name});
 }
 
@@ -22,7 +31,7 @@ void CallQueue::write_answered() {
   while (!empty() && calls_.front().state->response && !output_.is_in_response()) {
     const Queued call = std::move(calls_.front());
     calls_.pop_front();
-    bytes_ -= call.state->memory.bytes();
+    uncount(*call.state);
     ResponseFrame response = *std::exchange(call.state->response, std::nullopt);
     ++context_.node().traffic().totals().kafka_responses[{
         call.name, std::to_underlying(response.first_error)}];
@@ -41,8 +50,13 @@ void CallQueue::abandon() {
   for (; !empty(); calls_.pop_front()) {
     calls_.front().state->context = nullptr;
     calls_.front().state->response.reset();
+    uncount(*calls_.front().state);
   }
-  bytes_ = 0;
+}
+
+void CallQueue::uncount(const CallState& call) {
+  bytes_ -= call.memory.bytes();
+  if (is_large_produce(call)) *context_.settings.produce_bytes -= call.memory.bytes();
 }
 
 }  // namespace warren::kafka

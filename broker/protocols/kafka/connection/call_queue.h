@@ -41,6 +41,8 @@ class CallQueue {
     std::string_view name;
   };
 
+  void uncount(const CallState& call);
+
   const ConnectionContext& context_;
   Output& output_;
   Fifo<Queued> calls_;

@@ -112,8 +112,10 @@ bool Connection::may_start() {
 }
 
 // Produce gets only half of the pool, because an alarm may keep such requests for a long time.
+// It has a guaranteed part, because the other requests may be waiting for its records.
 bool Connection::has_memory_for_request(bool is_produce) {
   if (input_.size() < service::uncharged_bytes) return true;
+  if (is_produce && *settings_->produce_bytes < settings_->guaranteed_produce_bytes) return true;
   const service::MemoryBudget& budget = *client_.context().memory();
   const std::uint64_t kept = is_produce ? budget.used(service::Pool::requests) : 0;
   if (budget.room_alone(service::Pool::requests) > kept) return true;

@@ -86,6 +86,11 @@ void FetchWait::on_states_changed() {
   decide();
 }
 
+void FetchWait::stop_waiting() {
+  terms_.max_wait = Milliseconds(0);
+  if (on_due_) decide();
+}
+
 void FetchWait::decide() {
   FetchProgress progress{.is_urgent = has_error_};
   for (const auto& [id, group] : groups_) {

@@ -35,6 +35,8 @@ class FetchWait {
 
   // Call it after changing the states. It may call `on_due`.
   void on_states_changed();
+  // Ends the wait for records, but not that for the first surveys. It may call `on_due`.
+  void stop_waiting();
 
  private:
   struct Group {
@@ -55,7 +57,7 @@ class FetchWait {
   service::Log& log_;
   LateGroups& late_groups_;
   PartitionStates& states_;
-  const Terms terms_;
+  Terms terms_;
   std::function<void()> on_due_;  // null once it has been called
   const BootTime began_;
   std::map<GroupId, Group> groups_;

@@ -81,8 +81,12 @@ bool PendingFetch::follow_catalog() {
   return true;
 }
 
+// The client chooses how long it waits, so a large request gives way when others need its memory.
 void PendingFetch::on_tick() {
   if (!is_answered() && follow_catalog()) wait_->on_states_changed();
+  if (!is_answered() && call_.memory_bytes() >= service::uncharged_bytes &&
+      memory_.budget().room_alone(service::Pool::requests) == 0)
+    wait_->stop_waiting();
 }
 
 std::size_t PendingFetch::budget_bytes() const {

@@ -318,20 +318,25 @@ TEST_F(KafkaConnection, AnAlarmStopsOnlyProduceAndABlockedClientMayLeave) {
   EXPECT_EQ(produce_error(), ErrorCode::none);
 }
 
-TEST_F(KafkaConnection, ALargeRequestWaitsForMemory) {
+TEST_F(KafkaConnection, BeyondItsGuaranteedMemoryALargeProduceWaits) {
+  settings_.guaranteed_produce_bytes = 10'000;
+  door_.hold_outcomes = true;
   connect();
   const auto& budget = contexts_->all().front()->memory();
   service::Charge taken(budget, service::Pool::requests);
   taken.set(budget->room_alone(service::Pool::requests) / 2);
-  std::string requests = produce();
+  std::string requests = produce("s", -1, 20'000);
+  requests += produce();
   requests += produce("s", -1, 20'000);
   peer_->send(requests);
-  EXPECT_EQ(produce_error(1), ErrorCode::none);
+  ASSERT_TRUE(has_stored(2));
   ASSERT_TRUE(becomes_true(
       [&] { return clients().at(0)->describe({}).row.received_octets == requests.size(); }));
-  EXPECT_TRUE(has_stored(1));
+  EXPECT_TRUE(has_stored(2));
   taken.set(0);
-  EXPECT_EQ(produce_error(2), ErrorCode::none);
+  ASSERT_TRUE(has_stored(3));
+  door_.run([&] { door_.release_outcomes(); });
+  EXPECT_TRUE(becomes_true([&] { return *settings_.produce_bytes == 0; }));
 }
 
 TEST_F(KafkaConnection, ADrainFirstAnswersTheProduceRequestsThatHaveBegun) {
