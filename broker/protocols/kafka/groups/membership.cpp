@@ -14,6 +14,8 @@ namespace {
 // A client whose first join times out comes back with another id, so the group must not wait for
 // its earlier attempts for ever.
 constexpr std::uint32_t new_member_timeout_ms = 300'000;
+// While no member joins, each period costs a command, and clients choose their rebalance timeout.
+constexpr std::uint32_t shortest_repeated_wait_ms = 1'000;
 constexpr std::size_t bytes_per_member = 320, bytes_per_protocol = 64, bytes_per_pending = 96;
 
 std::size_t protocol_bytes(const std::vector<MemberProtocol>& protocols) {
@@ -348,7 +350,8 @@ void Membership::complete_join(Change& change) {
   if (!members_.empty() && !members_.at(leader_).has_joined) {
     const auto joined =
         std::ranges::find_if(members_, [](const auto& one) { return one.second.has_joined; });
-    if (joined == members_.end()) return start_timer(rebalance_timeout_ms(), change);
+    if (joined == members_.end())
+      return start_timer(std::max(rebalance_timeout_ms(), shortest_repeated_wait_ms), change);
     leader_ = joined->first;
   }
   generation_ = generation_after(generation_);

@@ -245,6 +245,22 @@ TEST_F(KafkaMembers, AStaticMemberThatMissesARebalanceStaysButDoesNotLead) {
   EXPECT_EQ(members(), Names({"b", "c"}));
 }
 
+TEST_F(KafkaMembers, WaitingForAStaticMemberCostsAtMostOneCommandASecond) {
+  Join impatient = request("x/1");
+  impatient.rebalance_timeout_ms = 1;
+  run(impatient);
+  join("b");
+  impatient.is_new = false;
+  run(impatient);
+  sync("x/1");
+  leave({"b"});
+  pass(1ms);
+  const std::uint64_t timer = membership().timer().number;
+  pass(999ms);
+  EXPECT_EQ(state(), preparing_rebalance);
+  EXPECT_EQ(membership().timer().number, timer);
+}
+
 TEST_F(KafkaMembers, ADelayedJoinOfAnotherConnectionFencesNobody) {
   form({"x/2"});
   connection = 2;
