@@ -88,6 +88,8 @@ Shown effective_settings(const Settings& settings) {
   show_tls_listeners(settings, shown);
   for (const Plugin* plugin : all_plugins)
     show_plugin_listeners(settings, *plugin, shown);
+  for (const auto& [listener, vhost] : settings.kafka_listener_vhosts)
+    shown["kafka.listener_vhosts." + listener] = vhost;
   show_web_settings(settings.web, shown);
   show_cluster(settings, shown);
   show_users(settings, shown);

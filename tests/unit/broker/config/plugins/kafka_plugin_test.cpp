@@ -21,6 +21,12 @@ TEST(KafkaPlugin, EachListenerAdvertisesItsOwnAddress) {
   EXPECT_EQ(shown["kafka.advertised_listeners.tcp.external"], "[::1]:30001");
 }
 
+TEST(KafkaPlugin, AListenersVhostIsAmongTheEffectiveSettings) {
+  const Reading reading =
+      read_settings({.files = {{"warren.conf", "kafka.listener_vhosts.default = shop"}}});
+  EXPECT_EQ(effective_settings(reading.settings)["kafka.listener_vhosts.default"], "shop");
+}
+
 TEST(KafkaPlugin, RefusesAnAdvertisedAddressThatIsUselessOrHasNoListener) {
   const auto problems = [](const std::string& line) {
     return read_settings({.files = {{"warren.conf", "kafka.enabled = true\n" + line}}}).problems();
