@@ -7,29 +7,12 @@
 #include <tuple>
 #include <utility>
 
-#include "broker/catalog/arguments.h"
+#include "broker/inspect/log/listed_streams.h"
 #include "broker/inspect/node/ages/age_queries.h"
 
 namespace warren::inspect {
 
 namespace {
-
-bool is_listed_stream(const catalog::QueueInfo* queue) {
-  return queue != nullptr && !queue->hidden() && catalog::is_stream(queue->arguments);
-}
-
-std::vector<QueueId> streams_in(const catalog::Snapshot& catalog, const Scope& scope) {
-  std::vector<QueueId> streams;
-  const auto add = [&](const catalog::QueueInfo* queue) {
-    if (is_listed_stream(queue) && (scope.vhost.empty() || scope.vhost == queue->vhost))
-      streams.push_back(queue->id);
-  };
-  if (scope.queue.empty())
-    catalog.visit_queues([&](const catalog::QueueInfo& queue) { add(&queue); });
-  else
-    add(catalog.queue(scope.vhost, scope.queue));
-  return streams;
-}
 
 // Returns null if there is none. REQUIRES: the states are sorted by stream.
 template <typename States>
