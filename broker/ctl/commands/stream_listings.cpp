@@ -84,13 +84,20 @@ Listing list_stream_consumers() {
 }
 
 Listing list_stream_consumer_groups() {
-  return {"list_stream_consumer_groups",
-          {"Lists the groups of stream consumers that have a single active consumer", "-p shop"},
-          "Listing stream consumer groups ...",
-          "/api/warren/streams/{vhost}/groups",
-          {"stream", "reference", "partition_index", "consumers"},
-          {{"stream"}, {"reference"}, {"partition_index"}, {"consumers"}},
-          "[-p VHOST] [-V|--verbose] [COLUMN...]"};
+  Listing listing{
+      "list_stream_consumer_groups",
+      {"Lists the groups of stream consumers that have a single active consumer", "-p shop"},
+      "Listing stream consumer groups ...",
+      "",
+      {"stream", "reference", "partition_index", "consumers"},
+      {{"stream"}, {"reference"}, {"partition_index"}, {"consumers"}},
+      "[-p VHOST] [-V|--verbose] [COLUMN...]"};
+  listing.fetch = [](const Options& options) {
+    return request_with_warnings(options,
+                                 {"GET", path_of("warren/streams", {options.vhost, "groups"}), ""},
+                                 no_vhost(options.vhost));
+  };
+  return listing;
 }
 
 Listing list_stream_group_consumers() {

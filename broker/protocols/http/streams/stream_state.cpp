@@ -16,6 +16,7 @@
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/inspect/inspector.h"
+#include "broker/inspect/log/listed_streams.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/background_listing.h"
 #include "broker/protocols/http/catalog_change.h"
@@ -23,6 +24,7 @@
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/streams/lag_json.h"
+#include "broker/protocols/http/warning.h"
 #include "broker/service/log/consumer_groups.h"
 #include "broker/service/log/stored_offsets.h"
 #include "broker/service/log/stream_calls.h"
@@ -126,12 +128,18 @@ json::object consumer_group_json(const inspect::LogState& state, const inspect::
 awaitable<Response> get_consumer_groups(Context& context, Request request) {
   const auto states = co_await log_states_in_path(context, request, LogDetail::groups);
   if (!states) co_return states.error();
+  const auto catalog = context.catalog();
   co_return co_await aside(context.inspector, [&] {
     json::array rows;
     for (const inspect::LogState& state : *states)
       for (const inspect::LogGroup& group : state.groups)
         rows.push_back(consumer_group_json(state, group));
-    return list_response(request, std::move(rows));
+    Response response = list_response(request, std::move(rows));
+    if (catalog && catalog->allows(catalog::log_engine_level) && !request.part.contains("queue") &&
+        states->size() < inspect::streams_in(*catalog, inspect::Scope(request.at("vhost"))).size())
+      response.headers.emplace_back(
+          warning_header, "groups may be missing, because a stream's leader does not answer");
+    return response;
   });
 }
 
