@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "broker/inspect/log/listed_streams.h"
+
 namespace warren {
 
 namespace {
@@ -53,6 +55,8 @@ ReadingsDone adding_stream_readings(const prometheus::Scrape& scrape, inspect::I
                    const std::vector<inspect::LogState>& states) mutable {
       for (const inspect::LogState& state : states)
         if (scrape.wants_queue(state.vhost, state.queue)) read_stream(state, readings);
+      readings.streams.is_complete =
+          states.size() >= inspect::streams_in(*readings.catalog, {}).size();
       count_subscriptions(states, readings.queues);
       std::ranges::sort(readings.streams.behind, [](const auto& a, const auto& b) {
         return std::tie(b.records, a.vhost, a.queue) < std::tie(a.records, b.vhost, b.queue);

@@ -135,6 +135,7 @@ struct StreamReadings {
   // Of the streams that this node leads.
   std::vector<StreamLag> offsets;
   std::vector<inspect::LogLag> behind;  // the worst first
+  bool is_complete = true;              // false: the leader of some stream did not answer
 };
 
 // A consumer group of topics.

@@ -41,7 +41,9 @@ void add_stream_errors(Page& page, const metrics::Totals& totals) {
                      });
 }
 
-void add_highest_lag(Page& page, const Metric& metric, const std::vector<StreamLag>& streams) {
+// If some lag is unknown, the highest known one is still a lower bound, but 0 would be misleading.
+void add_highest_lag(Page& page, const Metric& metric, const std::vector<StreamLag>& streams,
+                     bool is_complete) {
   if (page.scrape().lists_objects())
     return page.add_rows(metric, streams.size(), [&streams](Text& text, std::size_t row) {
       text.label("vhost", streams[row].vhost)
@@ -51,7 +53,7 @@ void add_highest_lag(Page& page, const Metric& metric, const std::vector<StreamL
   std::uint64_t highest = 0;
   for (const StreamLag& stream : streams)
     highest = std::max(highest, stream.records);
-  page.add(metric, static_cast<double>(highest));
+  if (is_complete || highest > 0) page.add(metric, static_cast<double>(highest));
 }
 
 // Without rows there is one sample of 0, as for stuck consumers.
@@ -78,11 +80,11 @@ void add_stream_families(Page& page, const Readings& readings) {
     add_highest_lag(page,
                     {"rabbitmq_stream_consumer_max_offset_lag", Type::gauge,
                      "Highest lag of this node's consumers of streams, in records"},
-                    streams.consumers);
+                    streams.consumers, streams.is_complete);
     add_highest_lag(page,
                     {"warren_stream_stored_offset_max_lag", Type::gauge,
                      "Highest lag of a stored offset whose consumer is not connected, in records"},
-                    streams.offsets);
+                    streams.offsets, streams.is_complete);
   }
   if (!page.begin_totals()) return;
   add_streams_behind(page, streams.behind);

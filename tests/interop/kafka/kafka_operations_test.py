@@ -210,6 +210,8 @@ def test_without_a_quorum_nothing_has_a_lag_of_0(cluster, api, client, name):
             capture_output=True, text=True, check=True).stderr
         page = scrape(cluster.port(1) + HTTP_OFFSET + 20)
         assert page.find("warren_kafka_group_lag", group=name) == []
+        assert page.find("rabbitmq_stream_consumer_max_offset_lag") == []
+        assert page.find("warren_stream_stored_offset_max_lag") == []
     finally:
         for node in (2, 3):
             cluster.unhang(node)
