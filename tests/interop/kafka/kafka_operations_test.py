@@ -206,7 +206,7 @@ def test_without_a_quorum_nothing_has_a_lag_of_0(cluster, api, client, name):
         assert groups.body == [] and "groups may be missing" in groups.warnings[0]
         assert not api.get("warren/kafka")["all_groups_available"]
         assert "groups may be missing" in subprocess.run(
-            [CTL, "--port", str(cluster.port(1) + HTTP_OFFSET), "list_stream_consumer_groups"],
+            [CTL, "--node", cluster.http_address(1), "list_stream_consumer_groups"],
             capture_output=True, text=True, check=True).stderr
         page = scrape(cluster.port(1) + HTTP_OFFSET + 20)
         assert page.find("warren_kafka_group_lag", group=name) == []
