@@ -170,6 +170,14 @@ groups:
           summary: "Kafka group '{{ $labels.group }}' in vhost '{{ $labels.vhost }}' has kept rebalancing for {{ $value | humanizeDuration }}. Check whether its consumers restart, or poll too rarely."
           runbook_url: docs/monitor/troubleshooting.md#group_rebalancing
 
+      - alert: WarrenCleanerStuck
+        expr: warren_cleaner_stuck_streams > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot clean {{ $value }} partitions of compacted topics, so they keep growing. Run 'warrenctl diagnose' to see why."
+          runbook_url: docs/monitor/troubleshooting.md#cleaner_stuck
+
       - alert: WarrenQueuePaused
         expr: sum without (instance, pod) (warren_queues_paused) > 0
         for: 1h

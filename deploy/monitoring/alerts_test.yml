@@ -49,6 +49,8 @@ tests:
       - {series: 'rabbitmq_global_messages_unroutable_dropped_total{instance="sound"}', values: 7x60}
       - {series: 'warren_certificate_expiry_timestamp_seconds{instance="sick"}', values: 1200000x60}
       - {series: 'warren_certificate_expiry_timestamp_seconds{instance="sound"}', values: 1300000x60}
+      - {series: 'warren_cleaner_stuck_streams{instance="sick"}', values: 2x60}
+      - {series: 'warren_cleaner_stuck_streams{instance="sound"}', values: 0x55 1x5}
       - {series: 'warren_crl_expiring{instance="sick"}', values: 1x60}
       - {series: 'warren_crl_expiring{instance="sound"}', values: 0x60}
       - {series: 'warren_certificate_alarm{instance="sick"}', values: 1x60}
@@ -73,6 +75,7 @@ tests:
           - {labels: '{alertname="WarrenSlowDisk",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenDiskStandsStill",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenUnroutableMessagesDropped",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenCleanerStuck",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenCertificateExpiring",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenRevocationListExpiring",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenCertificateUnusable",instance="sick"}', value: 1}
