@@ -30,6 +30,9 @@ AS_WITH_KAFKA = re.compile("|".join([
     # The loss of a broker.
     "could not be established", "Bootstrap broker .* disconnected", "NetworkException",
     "Connection refused", "Disconnected", "Connection reset", "All broker connections are down",
+    "DisconnectException", "RetriableCommitFailedException", "Commit of offsets threw", "^\t",
+    # A worker that stops does not wait for the response to its LeaveGroup.
+    "WorkerCoordinator .* Close timed out",
     # Streams subscribes to this topic before it creates it.
     "{count-words-repartition=UNKNOWN_TOPIC_OR_PARTITION}",
     # Advice on the program's own settings.
@@ -229,7 +232,8 @@ def test_streams_counts_exactly_and_restores_its_store_from_a_compacted_changelo
     assert programs.counts() == expected
     programs.wait(lambda: programs.records("count-words-repartition") == 0, "the purge")
     programs.stop("streams")
-    programs.wait(lambda: programs.records("count-store-changelog") < len(sent) / 2, "the cleaner")
+    programs.wait(lambda: len(programs.read("count-store-changelog")) < len(sent) / 2,
+                  "the cleaner")
     shutil.rmtree(programs.folder / "state")
     programs.start("streams", *programs.word_count)
     with KafkaClient(programs.cluster.kafka_address(1)) as client:
