@@ -35,6 +35,8 @@ AS_WITH_KAFKA = re.compile("|".join([
     "WorkerCoordinator .* Close timed out",
     # Streams subscribes to this topic before it creates it.
     "{count-words-repartition=UNKNOWN_TOPIC_OR_PARTITION}",
+    # A worker that starts has not read its connectors yet.
+    "Catching up to assignment's config offset",
     # Advice on the program's own settings.
     "Processing exception handler is not enabled", "Using an OS temp directory"]))
 
