@@ -1,5 +1,6 @@
 """The manual's program, logins, limits, listings, and the end of a connection."""
 
+import contextlib
 import dataclasses
 import re
 import select
@@ -12,6 +13,7 @@ import urllib.request
 import pytest
 import timing
 from confluent_kafka import KafkaError, Producer
+from kafka_cluster import KafkaCluster
 from kafka_peer import (
     API_VERSIONS,
     BYTES,
@@ -121,13 +123,19 @@ def test_a_waiting_fetch_ends_when_its_client_has_gone(cluster, api, topic, name
     wait_until(lambda: not connections_of(api, name))
 
 
-def test_large_waiting_fetches_give_way_when_they_fill_the_memory_for_requests(peer, topic):
+def test_large_waiting_fetches_give_way_when_they_fill_the_memory_for_requests():
+    """The node's pool for requests has about 32 MB."""
     padded = dataclasses.replace(FETCH, request=[*FETCH.request, ("ignored", BYTES)])
-    clients = [peer(user="guest") for _ in range(4)]
-    for client in clients:
-        client.send(padded, 4, wait_ms=600_000, topics=[{"name": topic, "partitions": [{}]}],
-                    ignored=bytes(13 << 20))
-    assert select.select([client.socket for client in clients], [], [], timing.HANG_S)[0]
+    node = KafkaCluster(1, settings=["vm_memory_high_watermark.absolute=256MB"])
+    with contextlib.ExitStack() as stack:
+        stack.callback(node.destroy)
+        address = node.start().kafka_address(1)
+        clients = [stack.enter_context(KafkaPeer(address)) for _ in range(3)]
+        assert clients[0].call(METADATA, 0, topics=[{"name": "t"}]).topics[0].error == 0
+        for client in clients:
+            client.send(padded, 4, wait_ms=600_000, topics=[{"name": "t", "partitions": [{}]}],
+                        ignored=bytes(12 << 20))
+        assert select.select([client.socket for client in clients], [], [], timing.HANG_S)[0]
 
 
 def test_a_response_may_exceed_the_limit_of_unsent_output(peer, channel, name):
