@@ -67,7 +67,7 @@ using BatchVerdict = std::expected<CheckedBatch, BatchRefusal>;
 bool is_compressed(std::string_view batch);
 
 // `batch` is all the records of one partition in a request, which must be exactly one batch. Unless
-// it is compressed, this allocates nothing, and takes about 20 ns for each small record.
+// it is compressed, this allocates nothing for a batch that it accepts unchanged.
 BatchVerdict check_record_batch(std::string_view batch, const BatchRules& rules);
 
 }  // namespace warren::records::kafka
