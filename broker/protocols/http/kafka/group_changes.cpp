@@ -141,7 +141,7 @@ awaitable<Result<void>> find_time_in_partitions(service::ReactorContext& node,
   };
   for (std::size_t next = 0; next < offsets.size(); next += parallel_time_lookups) {
     const auto some = offsets.subspan(next, std::min(offsets.size() - next, parallel_time_lookups));
-    const Result<void> found = co_await await_done<void>([&](Done<void> done) {
+    const Result<void> found = co_await await_done<void>([&](const Done<void>& done) {
       const auto lookups = std::make_shared<Lookups>(Lookups{some.size()});
       for (kafka::CommittedOffset& one : some)
         kafka::find_record_by_time(

@@ -61,15 +61,15 @@ std::optional<SaslLogin> read_bearer_login(std::string_view message) {
 
 }  // namespace
 
-void handle(Call<ApiVersionsRequest> call) {
+void handle(const Call<ApiVersionsRequest>& call) {
   call.context().handshake->run(call);
 }
 
-void handle(Call<SaslHandshakeRequest> call) {
+void handle(const Call<SaslHandshakeRequest>& call) {
   call.context().handshake->run(call);
 }
 
-void handle(Call<SaslAuthenticateRequest> call) {
+void handle(const Call<SaslAuthenticateRequest>& call) {
   call.context().handshake->run(call);
 }
 

@@ -44,7 +44,7 @@ void serve_call(const std::shared_ptr<CallState>& state) {
     return call.context().fail(
         fmt::format("a {} request names {} topics or groups, and the limit is {}",
                     Request::api.name, names, max_requested_names));
-  void (*const handler)(Call<Request>) = handle;
+  void (*const handler)(const Call<Request>&) = handle;
   handler(call);
 }
 

@@ -10,43 +10,43 @@
 namespace warren::kafka {
 
 // Producers.
-void handle(Call<struct ProduceRequest> call);
-void handle(Call<struct InitProducerIdRequest> call);
+void handle(const Call<struct ProduceRequest>& call);
+void handle(const Call<struct InitProducerIdRequest>& call);
 
 // Consumers.
-void handle(Call<struct FetchRequest> call);
-void handle(Call<struct ListOffsetsRequest> call);
-void handle(Call<struct OffsetForLeaderEpochRequest> call);
-void handle(Call<struct DescribeLogDirsRequest> call);
+void handle(const Call<struct FetchRequest>& call);
+void handle(const Call<struct ListOffsetsRequest>& call);
+void handle(const Call<struct OffsetForLeaderEpochRequest>& call);
+void handle(const Call<struct DescribeLogDirsRequest>& call);
 
 // Topics and the cluster.
-void handle(Call<struct MetadataRequest> call);
-void handle(Call<struct DescribeClusterRequest> call);
-void handle(Call<struct CreateTopicsRequest> call);
-void handle(Call<struct DeleteTopicsRequest> call);
-void handle(Call<struct CreatePartitionsRequest> call);
-void handle(Call<struct DeleteRecordsRequest> call);
-void handle(Call<struct DescribeConfigsRequest> call);
-void handle(Call<struct AlterConfigsRequest> call);
-void handle(Call<struct IncrementalAlterConfigsRequest> call);
-void handle(Call<struct DescribeAclsRequest> call);
+void handle(const Call<struct MetadataRequest>& call);
+void handle(const Call<struct DescribeClusterRequest>& call);
+void handle(const Call<struct CreateTopicsRequest>& call);
+void handle(const Call<struct DeleteTopicsRequest>& call);
+void handle(const Call<struct CreatePartitionsRequest>& call);
+void handle(const Call<struct DeleteRecordsRequest>& call);
+void handle(const Call<struct DescribeConfigsRequest>& call);
+void handle(const Call<struct AlterConfigsRequest>& call);
+void handle(const Call<struct IncrementalAlterConfigsRequest>& call);
+void handle(const Call<struct DescribeAclsRequest>& call);
 
 // Groups.
-void handle(Call<struct FindCoordinatorRequest> call);
-void handle(Call<struct JoinGroupRequest> call);
-void handle(Call<struct SyncGroupRequest> call);
-void handle(Call<struct HeartbeatRequest> call);
-void handle(Call<struct LeaveGroupRequest> call);
-void handle(Call<struct OffsetCommitRequest> call);
-void handle(Call<struct OffsetFetchRequest> call);
-void handle(Call<struct OffsetDeleteRequest> call);
-void handle(Call<struct DescribeGroupsRequest> call);
-void handle(Call<struct ListGroupsRequest> call);
-void handle(Call<struct DeleteGroupsRequest> call);
+void handle(const Call<struct FindCoordinatorRequest>& call);
+void handle(const Call<struct JoinGroupRequest>& call);
+void handle(const Call<struct SyncGroupRequest>& call);
+void handle(const Call<struct HeartbeatRequest>& call);
+void handle(const Call<struct LeaveGroupRequest>& call);
+void handle(const Call<struct OffsetCommitRequest>& call);
+void handle(const Call<struct OffsetFetchRequest>& call);
+void handle(const Call<struct OffsetDeleteRequest>& call);
+void handle(const Call<struct DescribeGroupsRequest>& call);
+void handle(const Call<struct ListGroupsRequest>& call);
+void handle(const Call<struct DeleteGroupsRequest>& call);
 
 // The connection itself.
-void handle(Call<struct ApiVersionsRequest> call);
-void handle(Call<struct SaslHandshakeRequest> call);
-void handle(Call<struct SaslAuthenticateRequest> call);
+void handle(const Call<struct ApiVersionsRequest>& call);
+void handle(const Call<struct SaslHandshakeRequest>& call);
+void handle(const Call<struct SaslAuthenticateRequest>& call);
 
 }  // namespace warren::kafka

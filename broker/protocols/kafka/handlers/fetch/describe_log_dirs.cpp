@@ -71,7 +71,7 @@ DescribeLogDirsResponse describe_directory(std::vector<DescribeLogDirsResponse::
 
 }  // namespace
 
-void handle(Call<DescribeLogDirsRequest> call) {
+void handle(const Call<DescribeLogDirsRequest>& call) {
   ConnectionContext& context = call.context();
   LocalPartitions local = find_local_partitions(context, call.request());
   auto describe = [call, topics = std::move(local.topics)](const PartitionStates& states) mutable {

@@ -37,7 +37,7 @@ class Fetcher final : public ConnectionPart {
 
 }  // namespace
 
-void handle(Call<FetchRequest> call) {
+void handle(const Call<FetchRequest>& call) {
   const FetchRequest& request = call.request();
   if (request.session_epoch != 0 && request.session_epoch != -1)
     return call.answer({.error = ErrorCode::fetch_session_id_not_found});

@@ -140,7 +140,7 @@ void OffsetLister::finish() {
 
 }  // namespace
 
-void handle(Call<ListOffsetsRequest> call) {
+void handle(const Call<ListOffsetsRequest>& call) {
   ConnectionContext& context = call.context();
   auto found = find_partitions(context, call.request().topics);
   if (!found) return;

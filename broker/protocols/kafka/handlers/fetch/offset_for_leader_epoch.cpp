@@ -34,7 +34,7 @@ OffsetForLeaderEpochResponse epoch_ends(const OffsetForLeaderEpochRequest& reque
 
 }  // namespace
 
-void handle(Call<OffsetForLeaderEpochRequest> call) {
+void handle(const Call<OffsetForLeaderEpochRequest>& call) {
   ConnectionContext& context = call.context();
   auto found = find_partitions(context, call.request().topics);
   if (!found) return;

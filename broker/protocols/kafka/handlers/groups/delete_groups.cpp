@@ -30,7 +30,7 @@ void start_group_deletions(const Call<DeleteGroupsRequest>& call, ErrorCodes ref
 
 }  // namespace
 
-void handle(Call<DeleteGroupsRequest> call) {
+void handle(const Call<DeleteGroupsRequest>& call) {
   keep_distinct(call.request().groups);
   check_groups(call.context(), call.request().groups, Right::configure,
                call.guard(std::bind_front(start_group_deletions, call)));

@@ -63,7 +63,7 @@ void check_group_operations(const Call<DescribeGroupsRequest>& call, const Error
 
 }  // namespace
 
-void handle(Call<DescribeGroupsRequest> call) {
+void handle(const Call<DescribeGroupsRequest>& call) {
   keep_distinct(call.request().groups);
   check_groups(call.context(), call.request().groups, Right::read,
                call.guard(std::bind_front(check_group_operations, call)));

@@ -82,7 +82,7 @@ class CoordinatorSearch : public std::enable_shared_from_this<CoordinatorSearch>
 
 }  // namespace
 
-void handle(Call<FindCoordinatorRequest> call) {
+void handle(const Call<FindCoordinatorRequest>& call) {
   FindCoordinatorRequest& request = call.request();
   if (call.version() < 4) request.keys = {request.key};
   keep_distinct(request.keys);

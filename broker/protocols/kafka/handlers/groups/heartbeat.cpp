@@ -17,7 +17,7 @@ void start_heartbeat(const Call<HeartbeatRequest>& call, ErrorCode refusal) {
 
 }  // namespace
 
-void handle(Call<HeartbeatRequest> call) {
+void handle(const Call<HeartbeatRequest>& call) {
   check_group(call.context(), call.request().group, Right::read, EmptyName::refused,
               call.guard(std::bind_front(start_heartbeat, call)));
 }

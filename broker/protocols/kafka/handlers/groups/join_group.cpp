@@ -112,7 +112,7 @@ void start_join(const Call<JoinGroupRequest>& call, ErrorCode error) {
 
 }  // namespace
 
-void handle(Call<JoinGroupRequest> call) {
+void handle(const Call<JoinGroupRequest>& call) {
   check_group(call.context(), call.request().group, Right::read, EmptyName::refused,
               call.guard(std::bind_front(start_join, call)));
 }

@@ -44,7 +44,7 @@ void start_leave(const Call<LeaveGroupRequest>& call, ErrorCode error) {
 
 }  // namespace
 
-void handle(Call<LeaveGroupRequest> call) {
+void handle(const Call<LeaveGroupRequest>& call) {
   check_group(call.context(), call.request().group, Right::read, EmptyName::refused,
               call.guard(std::bind_front(start_leave, call)));
 }

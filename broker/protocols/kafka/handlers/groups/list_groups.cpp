@@ -98,9 +98,9 @@ class ListGroups : public std::enable_shared_from_this<ListGroups> {
 
 }  // namespace
 
-void handle(Call<ListGroupsRequest> call) {
+void handle(const Call<ListGroupsRequest>& call) {
   if (!passes_group_filter(call.request().types, classic_group_type)) return call.answer({});
-  std::make_shared<ListGroups>(std::move(call))->start();
+  std::make_shared<ListGroups>(call)->start();
 }
 
 }  // namespace warren::kafka

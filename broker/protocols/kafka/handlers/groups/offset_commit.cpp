@@ -74,7 +74,7 @@ void start_commit(const Call<OffsetCommitRequest>& call, ErrorCode error) {
 
 }  // namespace
 
-void handle(Call<OffsetCommitRequest> call) {
+void handle(const Call<OffsetCommitRequest>& call) {
   check_group(call.context(), call.request().group, Right::read, EmptyName::accepted,
               call.guard(std::bind_front(start_commit, call)));
 }

@@ -77,7 +77,7 @@ void start_offset_delete(const Call<OffsetDeleteRequest>& call, ErrorCode error)
 
 }  // namespace
 
-void handle(Call<OffsetDeleteRequest> call) {
+void handle(const Call<OffsetDeleteRequest>& call) {
   check_group(call.context(), call.request().group, Right::configure, EmptyName::refused,
               call.guard(std::bind_front(start_offset_delete, call)));
 }

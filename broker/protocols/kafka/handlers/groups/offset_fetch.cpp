@@ -158,7 +158,7 @@ std::size_t count_requested_offsets(const OffsetFetchRequest& request) {
 
 }  // namespace
 
-void handle(Call<OffsetFetchRequest> call) {
+void handle(const Call<OffsetFetchRequest>& call) {
   OffsetFetchRequest& request = call.request();
   if (call.version() < several_fetched_groups_version)
     request.groups.push_back(std::move(request.only));
@@ -169,7 +169,7 @@ void handle(Call<OffsetFetchRequest> call) {
   if (count_requested_offsets(request) > max_requested_offsets)
     return call.context().fail(fmt::format("an OffsetFetch request may name at most {} partitions",
                                            max_requested_offsets));
-  std::make_shared<OffsetFetch>(std::move(call))->start();
+  std::make_shared<OffsetFetch>(call)->start();
 }
 
 }  // namespace warren::kafka

@@ -43,7 +43,7 @@ void start_sync(const Call<SyncGroupRequest>& call, ErrorCode error) {
 
 }  // namespace
 
-void handle(Call<SyncGroupRequest> call) {
+void handle(const Call<SyncGroupRequest>& call) {
   check_group(call.context(), call.request().group, Right::read, EmptyName::refused,
               call.guard(std::bind_front(start_sync, call)));
 }

@@ -8,7 +8,7 @@
 namespace warren::kafka {
 
 // Without a transaction, a producer that names its present id gets a new one, as in Kafka.
-void handle(Call<InitProducerIdRequest> call) {
+void handle(const Call<InitProducerIdRequest>& call) {
   if (const auto& transaction = call.request().transactional_id)
     return call.answer({.error = transaction->empty()
                                      ? ErrorCode::invalid_request

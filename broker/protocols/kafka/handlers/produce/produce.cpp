@@ -10,7 +10,7 @@
 namespace warren::kafka {
 
 // Every request is checked, so a revoked permission applies to the next one.
-void handle(Call<ProduceRequest> call) {
+void handle(const Call<ProduceRequest>& call) {
   ConnectionContext& context = call.context();
   if (const std::size_t count = partition_count(call.request());
       count > PendingProduce::max_partitions) {
@@ -19,7 +19,7 @@ void handle(Call<ProduceRequest> call) {
     return call.finish_without_response();
   }
   std::vector<Permission> permissions;
-  auto request = std::make_shared<PendingProduce>(std::move(call), permissions);
+  auto request = std::make_shared<PendingProduce>(call, permissions);
   check_permissions(context, permissions,
                     [&context, request = std::move(request)](const Verdicts& verdicts) {
                       context.part<ProduceQueue>().add(request, verdicts);

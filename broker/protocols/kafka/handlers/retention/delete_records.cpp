@@ -121,12 +121,12 @@ class RecordDeletion : public std::enable_shared_from_this<RecordDeletion> {
 
 }  // namespace
 
-void handle(Call<DeleteRecordsRequest> call) {
+void handle(const Call<DeleteRecordsRequest>& call) {
   std::size_t partitions = 0;
   for (const auto& topic : call.request().topics)
     partitions += topic.partitions.size();
   if (!admits_partitions(call.context(), partitions)) return;
-  std::make_shared<RecordDeletion>(std::move(call))->start();
+  std::make_shared<RecordDeletion>(call)->start();
 }
 
 }  // namespace warren::kafka

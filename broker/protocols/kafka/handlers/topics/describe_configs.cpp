@@ -149,7 +149,7 @@ void answer_descriptions(const Call<DescribeConfigsRequest>& call, const Verdict
 
 }  // namespace
 
-void handle(Call<DescribeConfigsRequest> call) {
+void handle(const Call<DescribeConfigsRequest>& call) {
   ConnectionContext& context = call.context();
   std::vector<DescribeConfigsRequest::Resource>& resources = call.request().resources;
   // Repetitions would let a small request cause a huge response.

@@ -202,11 +202,11 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
 
 }  // namespace
 
-void handle(Call<MetadataRequest> call) {
-  std::make_shared<MetadataQuery>(std::move(call))->start();
+void handle(const Call<MetadataRequest>& call) {
+  std::make_shared<MetadataQuery>(call)->start();
 }
 
-void handle(Call<DescribeClusterRequest> call) {
+void handle(const Call<DescribeClusterRequest>& call) {
   const DescribeClusterRequest& request = call.request();
   DescribeClusterResponse response;
   if (request.endpoint_type == EndpointType::brokers) {
@@ -220,7 +220,7 @@ void handle(Call<DescribeClusterRequest> call) {
   call.answer(response);
 }
 
-void handle(Call<DescribeAclsRequest> call) {
+void handle(const Call<DescribeAclsRequest>& call) {
   call.answer({.error = ErrorCode::security_disabled,
                .message = "Warren has no ACLs: see the permissions of its users"});
 }

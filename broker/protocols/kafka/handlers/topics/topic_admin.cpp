@@ -109,13 +109,13 @@ void alter_configs(const Call<Request>& call, bool is_incremental) {
 
 }  // namespace
 
-void handle(Call<CreateTopicsRequest> call) {
+void handle(const Call<CreateTopicsRequest>& call) {
   CreateTopicsRequest& request = call.request();
   change_topics(call, plan_each(call.context(), request.topics, item_name, &TopicPlanner::create),
                 request.only_validates, std::bind_front(answer_creations, call));
 }
 
-void handle(Call<CreatePartitionsRequest> call) {
+void handle(const Call<CreatePartitionsRequest>& call) {
   const auto answer = [call](const std::vector<TopicChange>& changes) {
     CreatePartitionsResponse response;
     for (std::size_t i = 0; i < changes.size(); ++i) {
@@ -129,7 +129,7 @@ void handle(Call<CreatePartitionsRequest> call) {
                 request.only_validates, answer);
 }
 
-void handle(Call<DeleteTopicsRequest> call) {
+void handle(const Call<DeleteTopicsRequest>& call) {
   DeleteTopicsRequest& request = call.request();
   for (const std::string_view name : request.names)
     request.topics.push_back({name});
@@ -138,11 +138,11 @@ void handle(Call<DeleteTopicsRequest> call) {
                 false, std::bind_front(answer_deletions, call));
 }
 
-void handle(Call<AlterConfigsRequest> call) {
+void handle(const Call<AlterConfigsRequest>& call) {
   alter_configs(call, false);
 }
 
-void handle(Call<IncrementalAlterConfigsRequest> call) {
+void handle(const Call<IncrementalAlterConfigsRequest>& call) {
   alter_configs(call, true);
 }
 
