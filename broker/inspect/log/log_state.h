@@ -65,7 +65,7 @@ struct LogState {
   bool leads = false;
   std::uint64_t term = 0;
   std::uint64_t first = 0, end = 0;  // the oldest offset and the next one; equal if it is empty
-  std::uint64_t bytes = 0;
+  std::uint64_t records = 0, bytes = 0;
   std::vector<LogOffset> offsets;    // see LogDetail for these three
   std::vector<Publisher> writers;
   std::vector<LogGroup> groups;

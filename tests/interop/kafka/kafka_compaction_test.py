@@ -54,6 +54,8 @@ def test_batches_of_every_codec_are_cleaned_and_tombstones_expire_later(cluster,
     await_records(partition, [(offset, key, value) for offset, key, value in newest(written)
                               if value is not None or key == b"last"])
     assert partition.listed()[1] < with_tombstones
+    topic = cluster.http(1, f"/api/warren/kafka/topics/%2F/{name}")
+    assert topic["records"] == partition.listed()[0]
 
 
 def test_messages_take_part_through_their_key_and_amqp_reads_across_gaps(cluster, name, channel):

@@ -64,6 +64,8 @@ LogState log_state(cluster::Lane& lane, const catalog::QueueInfo& stream,
   if (record != nullptr && record->stream) {
     row.first = queue::first_offset(*record).value;
     row.end = record->messages.next(queue::LevelNumber()).value;
+    // The oldest rows may still have records that were deleted.
+    row.records = std::min<std::uint64_t>(record->messages.size(), row.end - row.first);
     row.bytes = record->messages.octets();
   }
   if (detail == LogDetail::bounds || detail == LogDetail::replicas) return row;

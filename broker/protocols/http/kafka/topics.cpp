@@ -53,7 +53,7 @@ json::object kafka_topic_json(const catalog::Topic& topic, kafka::StreamStates s
   std::uint64_t records = 0, bytes = 0, unknown = 0;
   for (const catalog::QueueInfo* stream : topic.streams()) {
     const inspect::LogState* state = kafka::find_state(states, stream->id);
-    records += state != nullptr ? state->end - state->first : 0;
+    records += state != nullptr ? state->records : 0;
     bytes += state != nullptr ? state->bytes : 0;
     unknown += state != nullptr ? 0 : 1;
   }
@@ -84,7 +84,7 @@ json::object kafka_partition_json(const catalog::Topic& topic, std::uint32_t num
   out["epoch"] = state->term;
   out["first_offset"] = state->first;
   out["end_offset"] = state->end;
-  out["records"] = state->end - state->first;
+  out["records"] = state->records;
   out["bytes"] = state->bytes;
   return out;
 }
