@@ -118,7 +118,7 @@ class MessageLevels {
   // These two and read() may return a batch that begins before the ordinal, and contains it.
   std::optional<Message> find(Ordinal ordinal) const;
   std::optional<Message> first(Ordinal from = Ordinal()) const;  // within the level of `from`
-  // Of the log's rows, only the oldest can be erased. REQUIRES: it is not the only one.
+  // Of the log's rows, only the oldest can be erased.
   std::optional<Message> erase(MessageId id);
   // Those of `ids` that were there, in the order of `ids`. Quick where that is the order of
   // serving.

@@ -12,7 +12,7 @@
 
 namespace warren::kafka {
 
-void Authenticator::authenticate(auth::Credentials credentials, std::string vhost,
+void Authenticator::authenticate(const auth::Credentials& credentials, std::string vhost,
                                  Decided decided) {
   decided_ = std::move(decided);
   vhost_ = std::move(vhost);

@@ -30,7 +30,7 @@ class Authenticator {
 
   // After a first success, the user and the vhost must stay the same. `decided` may run before this
   // returns, and does not run once the connection has ended. REQUIRES: !is_waiting().
-  void authenticate(auth::Credentials credentials, std::string vhost, Decided decided);
+  void authenticate(const auth::Credentials& credentials, std::string vhost, Decided decided);
   bool is_waiting() const { return decided_ != nullptr; }
 
  private:

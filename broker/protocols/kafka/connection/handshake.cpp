@@ -158,8 +158,8 @@ void Handshake::check_message(std::string_view message, Authenticator::Decided d
                                        : read_bearer_login(message);
   constexpr char malformed[] = "the SASL message is malformed";
   if (!login) return finish(LoginRefusal{malformed, malformed});
-  authenticator_.authenticate(std::move(login->credentials),
-                              login->vhost.value_or(context_.listener.vhost), finish);
+  authenticator_.authenticate(login->credentials, login->vhost.value_or(context_.listener.vhost),
+                              finish);
 }
 
 std::int64_t Handshake::session_lifetime_ms() const {
@@ -192,7 +192,7 @@ void Handshake::log_in_without_sasl() {
     return context_.fail(
         "the client sent a request without a login: set its security.protocol to SASL_PLAINTEXT or "
         "SASL_SSL");
-  authenticator_.authenticate(*std::move(credentials), context_.listener.vhost,
+  authenticator_.authenticate(*credentials, context_.listener.vhost,
                               [this](const std::optional<LoginRefusal>& refusal) {
                                 if (refusal) context_.fail("without SASL: " + refusal->reason);
                               });

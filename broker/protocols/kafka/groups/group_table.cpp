@@ -105,7 +105,7 @@ const Group* GroupTable::find(const GroupKey& key) const {
   return found == by_key_.end() ? nullptr : found->second;
 }
 
-Group& GroupTable::insert(std::uint64_t number, GroupRecord record) {
+Group& GroupTable::insert(std::uint64_t number, GroupRecord&& record) {
   Group& group =
       by_number_.try_emplace(number, number, std::move(record), changed_blocks_).first->second;
   by_key_.emplace(group.record().key, &group);

@@ -39,7 +39,7 @@ class GroupTable {
   bool restore(std::string_view key, std::string_view bytes);
 
  private:
-  Group& insert(std::uint64_t number, GroupRecord record);
+  Group& insert(std::uint64_t number, GroupRecord&& record);
   Group& create(const GroupCommand& command, Stamp now);
   void erase(Group& group);
   Group::Applied apply_to(Group& group, GroupCommand command,
