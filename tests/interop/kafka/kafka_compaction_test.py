@@ -91,7 +91,8 @@ def test_the_next_leader_finishes_the_cleaning(cluster, name, kill):
 
 def test_a_disk_alarm_stops_a_pass_that_frees_little_and_is_reported(node, name):
     def findings():
-        return [row for row in node.http(1, "/api/warren/problems") if row["kind"] == "cleaner_stuck"]
+        problems = node.http(1, "/api/warren/problems")
+        return [row for row in problems if row["kind"] == "cleaner_stuck"]
 
     partition = Partition(node, name).create()
     written = [(b"k%d" % (number % 99), b"value") for number in range(100)]
