@@ -7,7 +7,7 @@
 #include <filesystem>
 
 #include "broker/catalog/level_4_features.h"
-#include "broker/protocols/kafka/codec/messages/produce.h"
+#include "broker/protocols/kafka/codec/request_list.h"
 #include "broker/protocols/kafka/connection/request_table.h"
 #include "broker/protocols/kafka/handlers/topics/topic_planner.h"
 #include "broker/records/kafka/batch_writer.h"
