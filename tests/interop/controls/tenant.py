@@ -79,7 +79,11 @@ class Tenant(contextlib.ExitStack):
 
     def move_to_another_leader(self, queue: str) -> None:
         leader = self.leader_of(queue)
-        self.ctl("move_queue", queue, self.cluster.node(leader % 3 + 1)["name"])
+        # A node that an earlier test has restarted may lead no group yet.
+        others = self.cluster.names() - {self.cluster.node(leader)["name"]}
+        targets = wait_until(lambda: [row["leader"] for row in self.api(1).get("warren/groups")
+                                      if row["kind"] == "queues" and row["leader"] in others])
+        self.ctl("move_queue", queue, targets[0])
         assert self.leader_of(queue) != leader
 
     def await_counts(self, queue: str, ready: int, unacked: int = 0, node: int = 1) -> None:
