@@ -386,8 +386,8 @@ ReadEntry GroupLog::read_entry(raft::GroupId id, raft::Index index) {
   return read_record(database_, {id, index, generation_of(group.installed, index)});
 }
 
-void GroupLog::read_entries_async(raft::GroupId id, std::vector<raft::Index> indexes,
-                                  Digest digest, EntryData data) {
+void GroupLog::read_entries_async(raft::GroupId id, std::vector<raft::Index> indexes, Digest digest,
+                                  EntryData data) {
   const Group& group = at(id);
   std::vector<ReadEntry> found;
   std::vector<std::pair<std::size_t, Generation>> missing;  // position in `found`

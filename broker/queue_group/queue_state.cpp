@@ -260,7 +260,7 @@ class BatchRun {
   std::uint64_t omitted_ = 0;  // of the next publishes
   queue::Outcome omitted_outcome_;
   std::vector<queue::Replacement> replacements_;  // for the cleaner's next command
-  std::span<const queue::ClientCommand> later_;  // the commands after the current one
+  std::span<const queue::ClientCommand> later_;   // the commands after the current one
 };
 
 }  // namespace

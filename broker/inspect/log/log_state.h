@@ -66,7 +66,7 @@ struct LogState {
   std::uint64_t term = 0;
   std::uint64_t first = 0, end = 0;  // the oldest offset and the next one; equal if it is empty
   std::uint64_t records = 0, bytes = 0;
-  std::vector<LogOffset> offsets;    // see LogDetail for these three
+  std::vector<LogOffset> offsets;  // see LogDetail for these three
   std::vector<Publisher> writers;
   std::vector<LogGroup> groups;
   // The asking node adds the rest.
