@@ -20,7 +20,8 @@
 
 namespace warren::kafka {
 
-// What a GroupWatch reports to the worker of its reactor. It repeats a command that has no effect.
+// The work that a GroupWatch reports to the worker of its reactor. It repeats a command that has no
+// effect.
 using GroupWorkDue = std::vector<GroupCommand>;
 
 class GroupWatch final : public queue_group::PartLeader {

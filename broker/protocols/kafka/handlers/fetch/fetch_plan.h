@@ -28,7 +28,7 @@ bool has_backlog(const PartitionState& state);
 // True if only a gap lies between the reader and the end, which an empty batch must bridge.
 bool has_final_gap(const PartitionState& state, Ordinal offset);
 
-// What some partitions have to offer.
+// The data that some partitions have available for a fetch.
 struct FetchProgress {
   std::uint64_t bytes = 0;
   bool is_urgent = false;     // there is an error, or more than the limits allow
