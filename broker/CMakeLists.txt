@@ -79,9 +79,11 @@ warren_library(prometheus DIR ${b}/protocols/prometheus
 warren_library(amqp_client DIR ${b}/amqp_client DEPS amqp_codec amqp10_codec runtime tls Boost::url)
 warren_library(stream_client DIR ${b}/stream_client DEPS amqp_client records stream_protocol_codec)
 warren_library(shovel DIR ${b}/shovel DEPS amqp_client json)
+warren_library(jobs DIR ${b}/jobs DEPS catalog json)
+warren_library(federation DIR ${b}/federation DEPS shovel catalog jobs)
 warren_library(http DIR ${b}/protocols/http
   DEPS service net inspect catalog amqp_codec mqtt kafka runtime auth config metrics shovel json
-       amqp10_codec Boost::url)
+       federation amqp10_codec Boost::url)
 # Ninja compiles in this order if a library follows all its dependencies. This unit is the largest, and
 # must not be left for last. The store's options are separate, because tests open the store on a disk
 # that loses power.
@@ -89,7 +91,7 @@ warren_library(node DIR ${b}/node ${b}/inspect/node EXCLUDE /store_options.cpp$
   DEPS amqp091 amqp10 mqtt stomp stream_protocol kafka auth_backends history http prometheus shovel)
 # As an ordinary dependency, its generated source would delay this unit.
 target_link_libraries(node INTERFACE version)
-warren_library(migration DIR ${b}/migration DEPS shovel mqtt_codec stream_client)
+warren_library(migration DIR ${b}/migration DEPS shovel federation mqtt_codec stream_client)
 warren_library(failover_test DIR ${b}/failover_test DEPS amqp_client Boost::json)
 
 # The operator's command line. Everything but main is a library, so that tests reach it.

@@ -75,7 +75,7 @@ warren_precompile(standard
     boost/container/small_vector.hpp boost/unordered/unordered_flat_map.hpp
   TARGETS raft storage proto base amqp_codec amqp10_codec routing session selector catalog auth json
     config metrics history inspect raft_group catalog_group peers mqtt_codec stomp_codec
-    kafka_codec ${fuzz_targets})
+    kafka_codec jobs ${fuzz_targets})
 warren_precompile(tests EXTENDS standard HEADERS ${googletest} TARGETS ${unit_tests} scenario_raft)
 
 # A target that gets Asio's headers must link `runtime`, which has Asio's compiled part.
@@ -85,10 +85,11 @@ warren_precompile(asio EXTENDS standard
     boost/asio/local/stream_protocol.hpp boost/asio/steady_timer.hpp boost/asio/use_awaitable.hpp
     boost/json/value.hpp
   TARGETS tls net amqp_client perf warren-perf auth_backends prometheus shovel migration ctl
+    federation
     failover_test warrenctl corpus_auth_scopes corpus_proxy_headers corpus_websocket)
 warren_precompile(asio_tests EXTENDS asio HEADERS ${googletest}
   TARGETS unit_runtime unit_tls unit_net unit_amqp_client unit_perf unit_auth_backends unit_shovel
-    unit_migration unit_failover_test unit_prometheus unit_mqtt)
+    unit_federation unit_migration unit_failover_test unit_prometheus unit_mqtt)
 warren_precompile(service EXTENDS asio
   HEADERS broker/service/channel.h broker/service/client.h broker/service/reactor_contexts.h
   TARGETS service amqp091 amqp10 mqtt_session mqtt stomp stream_protocol kafka http warren-server

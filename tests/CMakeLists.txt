@@ -26,7 +26,7 @@ foreach(folder base amqp_codec routing queue session selector catalog runtime au
                tls json inspect raft_group queue_group catalog_group peers cluster service protocols/amqp091
                protocols/http protocols/prometheus amqp_client stream_client shovel migration node auth_backends
                amqp10_codec protocols/amqp10 mqtt_codec stomp_codec protocols/stomp
-               failover_test history log records)
+               failover_test history log records jobs federation)
   cmake_path(GET folder FILENAME name)
   warren_unit_test(${name} DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/${folder} DEPS ${name})
 endforeach()

@@ -58,5 +58,7 @@ constexpr Level queue_moves_level{4};
 constexpr Level log_engine_level{4};
 // Streams serve as topics: record batches, their producers and groups, settings and the cleaner.
 constexpr Level topics_level{4};
+// Policies may federate, the catalog records links, and x-federation-upstream is an exchange type.
+constexpr Level federation_level{4};
 
 }  // namespace warren::catalog

@@ -37,7 +37,7 @@ add_test(NAME interop_protocol
           --ignore ${CMAKE_CURRENT_SOURCE_DIR}/protocol/stop_test.py)
 set_tests_properties(interop_protocol PROPERTIES LABELS interop TIMEOUT 1800 COST 300
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
-foreach(suite amqp10 mqtt stomp stream_protocol kafka plugins settings controls)
+foreach(suite amqp10 mqtt stomp stream_protocol kafka plugins settings controls federation)
   add_test(NAME interop_${suite}
     COMMAND ${WARREN_VENV}/bin/python -m pytest -q --maxfail=5 ${CMAKE_CURRENT_SOURCE_DIR}/${suite})
   set_tests_properties(interop_${suite} PROPERTIES LABELS interop TIMEOUT 1800 COST 200
