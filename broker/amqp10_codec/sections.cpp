@@ -102,6 +102,25 @@ NativeSlice split_native(std::string_view native) {
   return slice;
 }
 
+void erase_user_id(std::string& native) {
+  if (!is_amqp10_native(native)) return;
+  std::string_view rest = std::string_view(native).substr(1);
+  take_section(rest, Descriptor::message_annotations);
+  const std::size_t begin = native.size() - rest.size();
+  const Value section = take_section(rest, Descriptor::properties);
+  if (section.is_null()) return;
+  Expected<Properties> properties = decode<Properties>(section);
+  if (properties && !properties->user_id) return;
+  // A section that cannot be read could hide a user-id, so it is removed as a whole.
+  std::string encoded;
+  if (properties) {
+    properties->user_id.reset();
+    Writer writer(encoded);
+    encode(writer, *properties);
+  }
+  native.replace(begin, native.size() - rest.size() - begin, encoded);
+}
+
 bool is_encoded_body(std::string_view bytes) {
   Descriptor previous = Descriptor::application_properties;
   do {

@@ -15,6 +15,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "broker/amqp10_codec/performatives.h"
@@ -52,6 +53,8 @@ inline bool is_amqp10_native(std::string_view native) {
 }
 // Allocates nothing. All parts are empty unless is_amqp10_native(native).
 NativeSlice split_native(std::string_view native);
+// Removes the property user-id from a slice. A slice of another format is unchanged.
+void erase_user_id(std::string& native);
 
 // Whether `bytes` are body sections and at most a footer. Their contents are not inspected.
 bool is_encoded_body(std::string_view bytes);

@@ -54,4 +54,13 @@ void write_overlaid(std::string& out, std::string_view raw, const PropertyScan& 
   writer.raw(rest);
 }
 
+void erase_user_id(std::string& raw) {
+  constexpr unsigned has_user_id = 0x0010;
+  const unsigned flags = WireReader(raw).u16();
+  if ((flags & has_user_id) == 0) return;
+  const std::string_view user = scan_properties(raw).value().user_id.value_or("");
+  raw.erase(static_cast<std::size_t>(user.data() - raw.data()) - 1, user.size() + 1);
+  store_big_endian<2>(raw.data(), flags & ~has_user_id);
+}
+
 }  // namespace warren::amqp

@@ -24,4 +24,7 @@ bool has_field(std::string_view fields, std::string_view name);
 void write_overlaid(std::string& out, std::string_view raw, const PropertyScan& scan,
                     const PropertyOverlay& overlay);
 
+// Removes the property user-id in place. REQUIRES: `raw` is valid.
+void erase_user_id(std::string& raw);
+
 }  // namespace warren::amqp

@@ -274,6 +274,14 @@ Result<void> check_history_length(const Arguments& arguments) {
                           history_length));
 }
 
+Result<void> check_max_hops(const Arguments& arguments) {
+  const Argument* hops = find_argument(arguments, routing::max_hops_argument);
+  if (hops != nullptr && integer_of(*hops)) return {};
+  return fail(ReplyCode::precondition_failed,
+              fmt::format("Argument {} {}", routing::max_hops_argument,
+                          hops == nullptr ? "missing" : "must be of type long"));
+}
+
 Error wrong_type(const Argument& argument, std::string_view resource) {
   return {ReplyCode::precondition_failed, fmt::format("invalid type '{}' for arg '{}' in {}",
                                                       argument.type, argument.name, resource)};
@@ -368,6 +376,8 @@ Result<routing::ExchangeType> routing_type(std::string_view type, const Argument
     if (auto valid = check_history_length(arguments); !valid) return std::unexpected(valid.error());
     return routing::ExchangeType::fanout;
   }
+  if (known == routing::ExchangeType::federation_upstream)
+    if (auto valid = check_max_hops(arguments); !valid) return std::unexpected(valid.error());
   if (known != routing::ExchangeType::delayed) return *known;
   const Argument* named = find_argument(arguments, "x-delayed-type");
   const bool text = named != nullptr && named->type == "longstr";

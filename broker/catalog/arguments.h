@@ -35,8 +35,8 @@ std::optional<std::string> fault_of_value(const Argument& argument);
 // itself, and for sizes beyond RabbitMQ's bounds.
 Result<void> check_stream_declaration(const DeclareQueue& command);
 // How an exchange of that type routes: x-delayed-message as its `x-delayed-type` says,
-// x-recent-history as a fanout. Errors: 406 for a type that does not exist, and for a length that
-// is not a number above 0.
+// x-recent-history as a fanout. Errors: 406 for a type that does not exist, for a length that
+// is not a number above 0, and for x-federation-upstream without an integer x-max-hops.
 Result<routing::ExchangeType> routing_type(std::string_view type, const Arguments& arguments);
 // Of the queue that keeps the history of an exchange with these.
 Arguments history_arguments(const Arguments& exchange);

@@ -54,11 +54,17 @@ BindingTable::BindingTable(ExchangeType type, HashOn on) {
     case ExchangeType::local_random:
       table_.emplace<NearTargets>();
       break;
+    case ExchangeType::federation_upstream:
+      *this = BindingTable(HopLimit());
+      break;
     case ExchangeType::delayed:
     case ExchangeType::recent_history:
       CHECK(false, "an exchange routes as one type");
   }
 }
+
+BindingTable::BindingTable(HopLimit limit)
+    : table_(LimitedTargets{{}, std::make_shared<const HopLimit>(std::move(limit))}) {}
 
 Result<void> BindingTable::check(const Binding& binding) const {
   if (const auto* hashed = std::get_if<HashedTable>(&table_))
@@ -89,6 +95,8 @@ void BindingTable::add(const Binding& binding) {
     hashed->add(binding.target, binding.routing_key, binding.hash_id);
   } else if (auto* near = std::get_if<NearTargets>(&table_)) {
     near->queues.add(binding.target);
+  } else if (auto* limited = std::get_if<LimitedTargets>(&table_)) {
+    limited->targets.add(binding.target);
   } else {
     Result<HeaderPattern> pattern = HeaderPattern::from(binding.arguments);
     CHECK(pattern.has_value(), "unchecked binding arguments");
@@ -114,6 +122,8 @@ void BindingTable::remove(const Binding& binding) {
     hashed->remove(binding.target, binding.routing_key);
   } else if (auto* near = std::get_if<NearTargets>(&table_)) {
     near->queues.remove(binding.target);
+  } else if (auto* limited = std::get_if<LimitedTargets>(&table_)) {
+    limited->targets.remove(binding.target);
   } else {
     std::get<HeadersTable>(table_).remove(binding.target, identity_of(binding.arguments));
   }
@@ -132,6 +142,9 @@ void BindingTable::match(const Message& message, Matched& matched) const {
     headers->match(message.headers, matched);
   } else if (auto* hashed = std::get_if<HashedTable>(&table_)) {
     hashed->match(message, matched);
+  } else if (auto* limited = std::get_if<LimitedTargets>(&table_)) {
+    if (message.headers == nullptr || message.headers->may_hop(*limited->limit))
+      limited->targets.append_to(matched);
   } else {
     std::get<NearTargets>(table_).queues.append_to(matched);
   }

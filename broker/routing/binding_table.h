@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -13,6 +14,7 @@
 #include "broker/base/result.h"
 #include "broker/routing/hashed_table.h"
 #include "broker/routing/headers_match.h"
+#include "broker/routing/hop_limit.h"
 #include "broker/routing/message.h"
 #include "broker/routing/target_set.h"
 #include "broker/routing/topic_table.h"
@@ -29,20 +31,14 @@ enum class ExchangeType : std::uint8_t {
   random,
   delayed,         // routes as another type, which its arguments name; no BindingTable has it
   recent_history,  // routes as a fanout; likewise
-  local_random     // the router chooses, who knows where queues live
+  local_random,    // the router chooses, who knows where queues live
+  federation_upstream
 };
-// As clients name them, in that order. Those behind `delayed` are each declared by a catalog
-// command of their own, since there were builds that had never heard of them.
-inline constexpr std::array<std::string_view, 10> exchange_type_names{"direct",
-                                                                      "fanout",
-                                                                      "topic",
-                                                                      "headers",
-                                                                      "x-consistent-hash",
-                                                                      "x-modulus-hash",
-                                                                      "x-random",
-                                                                      "x-delayed-message",
-                                                                      "x-recent-history",
-                                                                      "x-local-random"};
+// As clients name them, in that order. `recent_history` and `local_random` each have a catalog
+// command of their own, because they were added before there were feature levels.
+inline constexpr auto exchange_type_names = std::to_array<std::string_view>(
+    {"direct", "fanout", "topic", "headers", "x-consistent-hash", "x-modulus-hash", "x-random",
+     "x-delayed-message", "x-recent-history", "x-local-random", "x-federation-upstream"});
 std::optional<ExchangeType> exchange_type_of(std::string_view name);
 
 struct Binding {
@@ -56,6 +52,8 @@ class BindingTable {
  public:
   // `on`: for consistent_hash only. REQUIRES: type is neither `delayed` nor `recent_history`.
   explicit BindingTable(ExchangeType type, HashOn on = {});
+  // For the type `federation_upstream`.
+  explicit BindingTable(HopLimit limit);
 
   // Error: 406 for a key or arguments that the type refuses; REQUIRES add only of what check
   // accepts.
@@ -72,6 +70,10 @@ class BindingTable {
   struct NearTargets {
     TargetSet queues;
   };
+  struct LimitedTargets {
+    TargetSet targets;
+    std::shared_ptr<const HopLimit> limit;
+  };
   struct KeyRow {
     std::string key;
     TargetSet targets;
@@ -83,7 +85,9 @@ class BindingTable {
   };
   using Direct = PersistentMap<KeyRow, KeyTraits>;
 
-  std::variant<Direct, TargetSet, TopicTable, HeadersTable, HashedTable, NearTargets> table_;
+  std::variant<Direct, TargetSet, TopicTable, HeadersTable, HashedTable, NearTargets,
+               LimitedTargets>
+      table_;
 };
 
 }  // namespace warren::routing

@@ -12,6 +12,8 @@
 
 namespace warren::routing {
 
+struct HopLimit;  // hop_limit.h
+
 // A field as the catalog's Argument has it: type as RabbitMQ names it, value in canonical text.
 struct HeaderValue {
   std::string_view type;
@@ -26,6 +28,8 @@ class HeaderView {
   virtual std::optional<HeaderValue> lookup(std::string_view name) const = 0;
   // message_id, correlation_id, or timestamp in decimal digits.
   virtual std::optional<std::string_view> property(std::string_view name) const = 0;
+  // Whether the header x-received-from lets the message travel to that downstream.
+  virtual bool may_hop(const HopLimit&) const { return true; }
 };
 
 // Is told, for each exchange that a message passes, where its bindings lead.

@@ -53,6 +53,11 @@ Result<void> check_equivalent(const ExchangeInfo& current, const DeclareExchange
       return std::unexpected(inequivalent_argument(flag.name, resource, flag_text(flag.received),
                                                    flag_text(flag.current)));
   }
+  if (routing::exchange_type_of(current.type) == routing::ExchangeType::federation_upstream)
+    if (auto same = check_equivalent_argument(routing::max_hops_argument, current.arguments,
+                                              received.arguments, resource);
+        !same)
+      return same;
   return check_equivalent_argument("alternate-exchange", current.arguments, received.arguments,
                                    resource);
 }

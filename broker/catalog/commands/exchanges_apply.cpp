@@ -3,6 +3,7 @@
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/commands/equivalence.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/system_exchanges.h"
 
@@ -10,10 +11,11 @@ namespace warren::catalog {
 
 namespace {
 
-// An older build takes the command for malformed, and so never for an exchange of a type that does
-// not exist.
-bool has_own_command(std::optional<routing::ExchangeType> type) {
-  return type && *type > routing::ExchangeType::delayed;
+// The other types have a command of their own, which an older build takes for malformed, and so
+// never for an exchange of a type that does not exist.
+bool has_plain_command(routing::ExchangeType type, Level level) {
+  if (type == routing::ExchangeType::federation_upstream) return level >= federation_level;
+  return type <= routing::ExchangeType::delayed;
 }
 
 // A client's request for any amq.* name is refused before it reaches the catalog.
@@ -27,13 +29,26 @@ Result<routing::HashOn> hash_on(routing::ExchangeType type, const Arguments& arg
   return routing::HashOn::from(header_fields(arguments));
 }
 
+routing::BindingTable empty_bindings(routing::ExchangeType type, const Arguments& arguments) {
+  if (type != routing::ExchangeType::federation_upstream)
+    return routing::BindingTable(type, hash_on(type, arguments).value_or(routing::HashOn()));
+  const auto text_of = [&](std::string_view name) {
+    const Argument* argument = find_argument(arguments, name);
+    return argument != nullptr && argument->type == "longstr" ? argument->value : "";
+  };
+  return routing::BindingTable(routing::HopLimit{
+      integer_argument(arguments, routing::max_hops_argument).value_or(1),
+      text_of(routing::downstream_name_argument), text_of(routing::downstream_vhost_argument)});
+}
+
 }  // namespace
 
 Result<void> Catalog::run(const DeclareExchange& command, Applied& applied) {
   if (tables_.vhosts.find(command.vhost) == nullptr)
     return std::unexpected(not_found_vhost(command.vhost));
   const auto type = routing::exchange_type_of(command.type);
-  if (!type || has_own_command(type)) return std::unexpected(unknown_exchange_type(command.type));
+  if (!type || !has_plain_command(*type, tables_.level))
+    return std::unexpected(unknown_exchange_type(command.type));
   return declare(command, QueueId(), applied);
 }
 
@@ -104,7 +119,7 @@ void Catalog::put_exchange(ExchangeInfo info) {
   const auto type = routing_type(info.type, info.arguments);
   CHECK(type.has_value(), "exchange type {}", info.type);
   follow_policy(info);
-  routing::BindingTable bindings(*type, hash_on(*type, info.arguments).value_or(routing::HashOn()));
+  routing::BindingTable bindings = empty_bindings(*type, info.arguments);
   tables_.exchanges.put(
       ExchangeRecord{std::make_shared<const ExchangeInfo>(std::move(info)), std::move(bindings)});
 }

@@ -5,6 +5,9 @@
 #include <memory>
 #include <utility>
 
+#include "broker/amqp_codec/federation_hops.h"
+#include "broker/routing/hop_limit.h"
+
 namespace warren::service {
 
 Result<std::vector<std::string>> extra_routing_keys(const amqp::PropertyScan& properties) {
@@ -58,6 +61,11 @@ std::optional<std::string_view> MessageHeaders::property(std::string_view name) 
   if (name != "timestamp" || !properties_.timestamp) return std::nullopt;
   text_ = std::to_string(*properties_.timestamp);
   return text_;
+}
+
+bool MessageHeaders::may_hop(const routing::HopLimit& limit) const {
+  return !properties_.headers ||
+         amqp::may_forward(*properties_.headers, limit.max_hops, {limit.cluster, limit.vhost});
 }
 
 }  // namespace warren::service

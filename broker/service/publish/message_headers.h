@@ -28,6 +28,7 @@ class MessageHeaders final : public routing::HeaderView {
   explicit MessageHeaders(const amqp::PropertyScan& properties) : properties_(properties) {}
   std::optional<routing::HeaderValue> lookup(std::string_view name) const override;
   std::optional<std::string_view> property(std::string_view name) const override;
+  bool may_hop(const routing::HopLimit& limit) const override;
 
  private:
   const amqp::PropertyScan& properties_;

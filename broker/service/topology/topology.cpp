@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/policy/order_argument.h"
 #include "broker/catalog/policy/queue_settings.h"
@@ -38,7 +39,7 @@ Result<void> check_deduplication_header(const catalog::Arguments& arguments,
 }
 
 // RabbitMQ returns one error for an unknown type and another for the type of a disabled plugin. A
-// federation link gets the second, and falls back to a fanout exchange.
+// federation link gets the second below federation_level, and falls back to a fanout exchange.
 Error no_such_type(const std::string& type) {
   constexpr std::array of_plugins{"x-federation-upstream",  "x-jms-topic", "x-lvc",
                                   "x-management",           "x-rtopic",    "x-super-stream",
@@ -346,7 +347,9 @@ Result<void> Topology::find_exchange(const std::string& name, const Then<>& then
 
 Result<void> Topology::make_exchange(const ExchangeDeclaration& exchange, const std::string& name,
                                      const Then<>& then) {
-  if (!routing::exchange_type_of(exchange.type))
+  const auto known = routing::exchange_type_of(exchange.type);
+  if (!known || (known == routing::ExchangeType::federation_upstream &&
+                 !catalog().allows(catalog::federation_level)))
     return std::unexpected(no_such_type(exchange.type));
   if (auto allowed = client_.login().may(Access::configure, Resource::exchange, name); !allowed)
     return allowed;

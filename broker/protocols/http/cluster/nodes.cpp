@@ -281,11 +281,13 @@ json::array listeners_json(const std::vector<inspect::Listener>& listeners) {
   return out;
 }
 
+// The web UI offers these types, so the one that only federation links declare is left out.
 json::array exchange_types_json() {
   json::array out;
   for (std::string_view name : routing::exchange_type_names)
-    out.push_back(json::object{
-        {"name", name}, {"description", fmt::format("{} exchange", name)}, {"enabled", true}});
+    if (routing::exchange_type_of(name) != routing::ExchangeType::federation_upstream)
+      out.push_back(json::object{
+          {"name", name}, {"description", fmt::format("{} exchange", name)}, {"enabled", true}});
   return out;
 }
 
