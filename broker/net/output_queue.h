@@ -55,6 +55,7 @@ class OutputQueue {
   }
   // The peer has accepted no byte within the stall timeout.
   bool is_stalled() const { return stall_.is_stalled(); }
+  BootTime idle_for(BootTime now) const { return stall_.idle_for(now); }
 
   // From now on, begin_write() discards whatever is queued.
   void close() { open_ = false; }

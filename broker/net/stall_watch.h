@@ -28,6 +28,8 @@ class StallWatch {
     is_stalled_ = false;
   }
   bool is_stalled() const { return is_stalled_; }
+  // For how long look() has seen no progress.
+  BootTime idle_for(BootTime now) const { return now - since_.value_or(now); }
 
  private:
   const Milliseconds timeout_;
