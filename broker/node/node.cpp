@@ -296,8 +296,8 @@ void Node::start_service() {
   for (std::size_t i = 0; i < reactors_->size(); ++i)
     parts.push_back({reactors_->at(i), backend_->backend().groups(i),
                      backend_->backend().definitions(i), &backend_->backend().log(i)});
-  contexts_ = std::make_shared<service::ReactorContexts>(parts, front_end_settings(settings_),
-                                                         login_chains_->clients);
+  contexts_ = std::make_shared<service::ReactorContexts>(
+      parts, front_end_settings(settings_), login_chains_->clients, backend_->backend().memory());
   metrics_->on_serving(*contexts_);
   std::vector<std::unique_ptr<inspect::LaneSampler>> samplers;
   for (std::size_t i = 0; i < reactors_->size(); ++i)

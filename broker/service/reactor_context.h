@@ -48,9 +48,9 @@ class ReactorContext {
   struct Common {
     const Settings settings;
     const auth::Chain& auth_chain;
+    const std::shared_ptr<MemoryBudget> memory = std::make_shared<MemoryBudget>();
     const std::shared_ptr<metrics::Usage> usage = std::make_shared<metrics::Usage>();
     const std::shared_ptr<EventLog> events = std::make_shared<EventLog>();
-    const std::shared_ptr<MemoryBudget> memory = std::make_shared<MemoryBudget>();
     const std::shared_ptr<std::atomic<std::size_t>> grant_bytes =
         std::make_shared<std::atomic<std::size_t>>(0);
     const std::shared_ptr<StorageAccounts> storage_accounts = make_storage_accounts();

@@ -3,9 +3,11 @@
 namespace warren::service {
 
 ReactorContexts::ReactorContexts(const std::vector<ReactorContext::Ports>& reactors,
-                                 const Settings& settings, const auth::Chain& auth_chain) {
+                                 const Settings& settings, const auth::Chain& auth_chain,
+                                 std::shared_ptr<MemoryBudget> memory) {
   CHECK(!reactors.empty());
-  const auto common = std::make_shared<ReactorContext::Common>(settings, auth_chain);
+  const auto common =
+      std::make_shared<ReactorContext::Common>(settings, auth_chain, std::move(memory));
   converter_thread_ = {common->converter_thread.get(),
                        [common](runtime::Reactor* thread) { thread->stop(); }};
   for (const ReactorContext::Ports& ports : reactors)

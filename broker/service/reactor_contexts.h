@@ -13,7 +13,8 @@ class ReactorContexts {
  public:
   // `auth_chain` outlives all clients.
   ReactorContexts(const std::vector<ReactorContext::Ports>& reactors, const Settings& settings,
-                  const auth::Chain& auth_chain);
+                  const auth::Chain& auth_chain,
+                  std::shared_ptr<MemoryBudget> memory = std::make_shared<MemoryBudget>());
 
   const std::vector<std::shared_ptr<ReactorContext>>& all() const { return contexts_; }
   // Blocks clients that publish ("low on memory"); empty: no alarm.

@@ -83,8 +83,8 @@ Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> pl
   }
   ReactorEventSink& last = *event_sinks_.back();
   cleaner_ = std::make_unique<LogCleaner>(
-      config_.cleaner,
-      LogCleaner::Ports{last.reactor(), last.client_groups(), last.definitions(), last.log()});
+      config_.cleaner, LogCleaner::Ports{last.reactor(), last.client_groups(), last.definitions(),
+                                         last.log(), memory_});
   for (const auto& sink : event_sinks_)
     sink->add_worker(queue::cleaner_part_id, cleaner_->make_worker());
   std::vector<MovingGroups*> groups;

@@ -25,6 +25,7 @@ constexpr Limits limits_of(Pool pool) {
       return {2, 12};
     case Pool::interleaved:
     case Pool::conversions:
+    case Pool::cleaner:
       return {0, 8};
     case Pool::requests:
       return {0, 4};

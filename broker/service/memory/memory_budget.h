@@ -28,6 +28,7 @@ enum class Pool : std::uint8_t {
   shovels,       // their messages, and the connection buffers of those that have a backlog
   conversions,   // batches that are unpacked or converted for readers of another protocol
   requests,      // of Kafka's clients, until they are answered
+  cleaner,       // the map of keys with which a compacted topic is being cleaned
   count
 };
 inline constexpr std::size_t pool_count = std::to_underlying(Pool::count);

@@ -10,6 +10,9 @@ namespace warren::service {
 
 namespace {
 
+// Even a full budget leaves the cleaner room for 160,000 keys.
+constexpr std::uint64_t least_map_bytes = 4u << 20;
+
 // `buffer` keeps a body that has to be joined.
 records::RowView row_view_of(const StoredRow& stored, std::string& buffer) {
   records::RowView view{stored.content.properties, stored.content.native, stored.content.body,
@@ -34,10 +37,12 @@ std::unexpected<Error> unreadable_batch(const log::Row& row, const Error& error)
 
 }  // namespace
 
-CleaningPass::CleaningPass(const log::CleaningPlan& plan, const PassLimits& limits)
+CleaningPass::CleaningPass(const log::CleaningPlan& plan, const PassLimits& limits,
+                           std::shared_ptr<MemoryBudget> memory)
     : plan_(plan),
       limits_(limits),
       next_(plan.dirty.first),
+      map_memory_(std::move(memory), Pool::cleaner),
       progress_{.cleaned_to = plan.dirty.end, .tombstones_removed_to = plan.expired.end},
       pending_{{plan.stream, plan.term}} {
   if (plan.dirty.empty()) begin_sweep();
@@ -47,12 +52,22 @@ Result<void> CleaningPass::take(std::span<const StoredRow> rows, bool is_low_on_
   return stage_ == Stage::mapping ? map_rows(rows) : sweep_rows(rows, is_low_on_disk);
 }
 
+// A smaller map only takes more passes, so the cleaner does not wait for memory.
+void CleaningPass::create_map(Ordinal first) {
+  const std::size_t room = std::max(map_memory_.budget().room(Pool::cleaner), least_map_bytes);
+  keys_.emplace(log::KeyMap::Options{plan_.dirty.end.value - first.value,
+                                     std::min(limits_.map_bytes, room), plan_.now.value});
+  map_memory_.set(keys_->memory_bytes());
+}
+
+void CleaningPass::drop_map() {
+  keys_.reset();
+  map_memory_.set(0);
+}
+
 Result<void> CleaningPass::map_rows(std::span<const StoredRow> rows) {
-  if (!keys_ && !rows.empty()) {
-    const Ordinal first = std::clamp(rows.front().row.offset, plan_.dirty.first, plan_.dirty.end);
-    keys_.emplace(log::KeyMap::Options{plan_.dirty.end.value - first.value, limits_.map_bytes,
-                                       plan_.now.value});
-  }
+  if (!keys_ && !rows.empty())
+    create_map(std::clamp(rows.front().row.offset, plan_.dirty.first, plan_.dirty.end));
   for (const StoredRow& stored : rows) {
     const log::Row& row = stored.row;
     if (row.offset >= progress_.cleaned_to) {
@@ -91,7 +106,7 @@ Result<void> CleaningPass::map_row(const StoredRow& stored) {
 }
 
 void CleaningPass::begin_sweep() {
-  if (keys_ && keys_->empty()) keys_.reset();
+  if (keys_ && keys_->empty()) drop_map();
   next_ = keys_ ? Ordinal() : plan_.expired.first;
   sweep_end_ = keys_ ? progress_.cleaned_to : plan_.expired.end;
   stage_ = next_ < sweep_end_ ? Stage::sweeping : Stage::finishing;
@@ -106,7 +121,7 @@ Result<void> CleaningPass::sweep_rows(std::span<const StoredRow> rows, bool is_l
     if (!pending_.command.edits.empty()) ++pending_rows_;
   }
   if (!rows.empty() && next_ < sweep_end_) return {};
-  keys_.reset();
+  drop_map();
   stage_ = Stage::finishing;
   return {};
 }

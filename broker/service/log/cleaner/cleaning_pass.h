@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "broker/records/cleaning.h"
 #include "broker/service/log/cleaner/cleaner_config.h"
 #include "broker/service/log/converter.h"
+#include "broker/service/memory/memory_budget.h"
 
 namespace warren::service {
 
@@ -28,7 +30,9 @@ struct CleanedRows {
 
 class CleaningPass {
  public:
-  CleaningPass(const log::CleaningPlan& plan, const PassLimits& limits);
+  // The map is charged to `memory`, and is smaller than its limit if that has no room.
+  CleaningPass(const log::CleaningPlan& plan, const PassLimits& limits,
+               std::shared_ptr<MemoryBudget> memory);
 
   // Where the next read begins.
   Ordinal next() const { return next_; }
@@ -46,6 +50,8 @@ class CleaningPass {
  private:
   enum class Stage : std::uint8_t { mapping, sweeping, finishing, done };
 
+  void create_map(Ordinal first);
+  void drop_map();
   Result<void> map_rows(std::span<const StoredRow> rows);
   Result<void> map_row(const StoredRow& row);
   void begin_sweep();
@@ -58,6 +64,7 @@ class CleaningPass {
   Stage stage_ = Stage::mapping;
   Ordinal next_, sweep_end_;
   std::optional<log::KeyMap> keys_;
+  Charge map_memory_;
   log::CleaningProgress progress_;  // while mapping, `cleaned_to` is where that ends
   CleanedRows pending_;
   std::size_t pending_rows_ = 0;  // swept since the first pending edit

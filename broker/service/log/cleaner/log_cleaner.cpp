@@ -89,7 +89,7 @@ void LogCleaner::on_plan(const Result<std::optional<Bytes>>& answer) {
   if (!answer) return fail_job(answer.error().text);
   const auto plan = *answer ? log::CleaningPlan::decode((*answer)->view()) : std::nullopt;
   if (!plan) return end_job();
-  job_->pass = std::make_shared<CleaningPass>(*plan, config_.limits);
+  job_->pass = std::make_shared<CleaningPass>(*plan, config_.limits, ports_.memory);
   advance();
 }
 

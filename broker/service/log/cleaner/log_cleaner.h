@@ -28,6 +28,7 @@ class LogCleaner final : private GroupSink {
     Groups& groups;
     Definitions& definitions;
     Log& log;
+    std::shared_ptr<MemoryBudget> memory;
   };
 
   LogCleaner(CleanerConfig config, const Ports& ports);

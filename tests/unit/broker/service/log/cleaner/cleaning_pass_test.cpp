@@ -47,7 +47,7 @@ class LetterStream {
   Result<std::optional<log::CleaningProgress>> clean(const log::CleaningPlan& plan,
                                                      const PassLimits& limits = {},
                                                      bool is_low_on_disk = false) {
-    for (CleaningPass pass(plan, limits);;) {
+    for (CleaningPass pass(plan, limits, memory);;) {
       if (const auto cleaned = pass.take_command()) {
         apply(*cleaned);
         if (pass.is_done()) return cleaned->command.progress;
@@ -83,6 +83,7 @@ class LetterStream {
   std::vector<StoredRow> rows;
   Ordinal end;
   int reads = 0, commands = 0;
+  const std::shared_ptr<MemoryBudget> memory = std::make_shared<MemoryBudget>();
 
  private:
   void apply(const CleanedRows& cleaned) {
@@ -135,6 +136,27 @@ TEST(CleaningPass, AMapForTwoKeysConvergesAlsoWithinOneBatch) {
   }
   EXPECT_EQ(stream.letters(), ".......ab.d.f.Cge");
   EXPECT_EQ(passes, 9);
+}
+
+TEST(CleaningPass, TheMapTakesWhatTheBudgetHasLeftUntilTheSweepEnds) {
+  LetterStream stream({"ab", "a"});
+  stream.memory->set_watermark(32u << 20);
+  log::CleaningPlan plan = stream.plan();
+  plan.stream_end = plan.dirty.end = Ordinal(10'000'000);
+  const auto charged_mib = [&] {
+    CleaningPass pass(plan, {}, stream.memory);
+    EXPECT_TRUE(pass.take(stream.rows, false));
+    const std::uint64_t bytes = stream.memory->used(Pool::cleaner);
+    EXPECT_TRUE(pass.take({}, false) && pass.take({}, false));
+    EXPECT_EQ(stream.memory->used(Pool::cleaner), 0u);
+    return (bytes + 1024) >> 20;
+  };
+  EXPECT_EQ(charged_mib(), 8u);
+  Charge others(stream.memory, Pool::conversions);
+  others.set(8u << 20);
+  EXPECT_EQ(charged_mib(), 6u);
+  others.set(32u << 20);
+  EXPECT_EQ(charged_mib(), 4u);
 }
 
 TEST(CleaningPass, ExpiredTombstonesAloneNeedOnlyTheirOwnRows) {
