@@ -66,6 +66,12 @@ struct PermitAnswer {
   PullPermit permit;
 };
 
+struct DemandAnswer {
+  SessionId session;
+  std::uint64_t tag = 0;
+  bool wants_messages = false;
+};
+
 struct CancelNotice {
   SessionId session;
   ConsumerNumber number;
@@ -105,6 +111,7 @@ struct Poll {
   std::vector<GetAnswer> gets;
   std::vector<Handout> handouts;
   std::vector<PermitAnswer> permits;
+  std::vector<DemandAnswer> demands;
   std::vector<CancelNotice> cancelled;  // by the leader: the queue is going
   std::vector<QueueId> consumers_gone;  // had a consumer, has none now (auto_delete)
   std::vector<QueueId> expired;         // unused for as long as x-expires says
@@ -115,7 +122,7 @@ struct Poll {
 
   void clear() {
     consumes.clear(), gets.clear(), handouts.clear(), cancelled.clear(), consumers_gone.clear();
-    permits.clear(), expired.clear();
+    permits.clear(), demands.clear(), expired.clear();
     needs.clear();
     more = awaits_acks = false;
   }

@@ -12,6 +12,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/admin/message_scan.h"
 #include "broker/queue/delivery.h"
+#include "broker/queue/demand.h"
 #include "broker/queue/part_id.h"
 #include "broker/queue/stream/pull_permit.h"
 #include "broker/queue_group/moves/move_queries.h"
@@ -121,11 +122,18 @@ struct MoveQuery {
   QueueId queue;
   Bytes payload{};
 };
-using AnyQuery = std::variant<Consume, Cancel, GiveBack, Get, Count, Browse, FetchPart, Offsets,
-                              ReadForBackup, CheckLink, PartQuery, Scan, MoveQuery, Pull>;
+// Waits until a federation link should start or stop consuming, but for at most half of the time
+// limit. It does not follow a queue that moves. REQUIRES: feature level 4.
+struct AwaitDemand {
+  using Answer = bool;
+  queue::DemandQuestion question;
+};
+using AnyQuery =
+    std::variant<Consume, Cancel, GiveBack, Get, Count, Browse, FetchPart, Offsets, ReadForBackup,
+                 CheckLink, PartQuery, Scan, MoveQuery, Pull, AwaitDemand>;
 using Answer = std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts,
                             queue::BrowsedPage, std::optional<Bytes>, queue::ReaderOffsets,
-                            queue::LinkStatus, queue::ScanPage, queue::PullPermit>;
+                            queue::LinkStatus, queue::ScanPage, queue::PullPermit, bool>;
 
 // This many deliveries have been written to the consumer's socket, so more may be sent. No-ack
 // consumers report this through their settles instead.

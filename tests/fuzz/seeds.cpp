@@ -352,6 +352,7 @@ Seeds streams() {
       PrefetchRequest{ConsumerNumber(3), 10},
       LimitRequest{ConsumerNumber(3), 10},
       LinkRequest{ConsumerNumber(3), true},
+      DemandRequest{{QueueId(7), true, 1000}, 7500},
       ReadRequest{ConsumerNumber(3), 4, Ordinal(4), consumer},
       BrowseRequest{CatalogIndex(4), QueueId(9), Ordinal(1)},
       queue::Unseen{QueueId(9), {held}, {ConsumerNumber(3)}},
@@ -363,6 +364,7 @@ Seeds streams() {
   const std::vector<StreamReply> replies{
       queue::ConsumeReply{ConsumerNumber(3), error, Ordinal(4)},
       CancelReply{},
+      DemandReply{true},
       LinkReply{{5, 2, true}, error},
       queue::GetReply{{}, delivery(), 3, std::nullopt},
       CountsReply{{QueueId(7), 1, 2, 3, 4, 5}, {}},

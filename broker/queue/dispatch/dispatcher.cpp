@@ -60,6 +60,7 @@ void Dispatcher::end_term() {
   filtered_.clear();
   hold_.clear();
   recovery_.clear();
+  demand_.clear();
   grace_ends_.reset();
 }
 
@@ -111,8 +112,10 @@ void Dispatcher::on_applied(const Effects& effects, BootTime now) {
     if (DispatchQueue* queue = queues.find(changed.message.queue)) unfreeze(*queue);
   for (const Lapsed& lapse : effects.lapses)
     recovery_.on_lapse_applied(lapse);
-  for (SessionId session : effects.ended)
+  for (SessionId session : effects.ended) {
     recovery_.on_end_applied(session);
+    demand_.on_detached(session);
+  }
   for (const MoveNotice& notice : effects.moves)
     on_move(notice);
   for (QueueId id : effects.removed)
@@ -139,6 +142,7 @@ void Dispatcher::on_move(const MoveNotice& notice) {
 }
 
 void Dispatcher::on_grown(QueueId id) {
+  demand_.on_changed(id);
   const QueueRecord* record = context_.machine.find(id);
   if (DispatchQueue* queue = context_.queues.find(id)) {
     if (record != nullptr && record->stream) queue->consumers.more(context_.config);
@@ -155,6 +159,7 @@ void Dispatcher::on_removed(DispatchQueue& queue) {
   hold_.on_removed(queue.id);
   limits_.on_removed(queue);
   retries_.on_removed(queue);
+  demand_.on_changed(queue.id);
   context_.queues.erase(queue.id);
 }
 
@@ -269,10 +274,12 @@ ClaimReply Dispatcher::queue_attached(SessionId session, QueueId id, std::span<c
 
 void Dispatcher::session_detached(SessionId session, BootTime now) {
   recovery_.detach(session, now);
+  demand_.on_detached(session);
 }
 
 void Dispatcher::session_ended(SessionId session) {
   recovery_.end_session(session);
+  demand_.on_detached(session);
 }
 
 void Dispatcher::on_absences(const Absences& absences) {
@@ -294,9 +301,13 @@ void Dispatcher::poll(std::size_t limit, BootTime now, Poll& out) {
     const std::size_t turn = std::min(left, context_.config.burst);
     const std::size_t made = serve(*queue, turn, out);
     if (made == turn) context_.queues.activate(*queue);
+    demand_.on_changed(queue->id);
     left -= made;
   }
   limits_.end_poll(out);
+  for (QueueId id : out.consumers_gone)
+    demand_.on_changed(id);
+  demand_.poll(out);
   out.more = context_.queues.has_active() || limits_.has_work() || filtered_.has_unfinished();
 }
 
@@ -412,7 +423,7 @@ bool Dispatcher::has_work() const {
   return context_.queues.has_active() || !pending.consumes.empty() || !pending.gets.empty() ||
          !pending.cancelled.empty() || !pending.consumers_gone.empty() ||
          !pending.expired.empty() || !pending.needs.empty() || limits_.has_work() ||
-         filtered_.has_work();
+         filtered_.has_work() || demand_.has_work();
 }
 
 void Dispatcher::tick(BootTime now) {
@@ -427,6 +438,7 @@ void Dispatcher::tick(BootTime now) {
   recovery_.tick();
   marks_.tick();
   touches_.tick();
+  demand_.tick();
 }
 
 // An x-expires queue whose consumers have not come back after a failover is unused from now on.
@@ -443,7 +455,8 @@ void Dispatcher::restart_expiry() {
 std::optional<BootTime> Dispatcher::next_deadline() const {
   return earliest_of({limits_.next_deadline(), retries_.next_deadline(), readers_.next_deadline(),
                       hold_.next_deadline(), grace_ends_, auto_delete_.next_deadline(),
-                      recovery_.next_deadline(), marks_.next_deadline(), touches_.next_deadline()});
+                      recovery_.next_deadline(), marks_.next_deadline(), touches_.next_deadline(),
+                      demand_.next_deadline()});
 }
 
 void Dispatcher::on_declared(QueueId id, BootTime now) {

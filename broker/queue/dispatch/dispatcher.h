@@ -24,6 +24,7 @@
 #include "broker/queue/dispatch/checkout_tracker.h"
 #include "broker/queue/dispatch/consumer_admission.h"
 #include "broker/queue/dispatch/consumer_takeover.h"
+#include "broker/queue/dispatch/demand_watches.h"
 #include "broker/queue/dispatch/dispatch_context.h"
 #include "broker/queue/dispatch/dispatcher_config.h"
 #include "broker/queue/dispatch/filtered_consumers.h"
@@ -86,6 +87,7 @@ class Dispatcher {
   StreamReaders& readers() { return readers_; }
   FilteredConsumers& filtered_consumers() { return filtered_; }
   MessageAdmin& admin() { return admin_; }
+  DemandWatches& demand() { return demand_; }
 
   // --- Decisions about commands before they are proposed, in log order.
   // Returns true if the settle is accepted.
@@ -160,6 +162,7 @@ class Dispatcher {
   ConsumerTakeover takeover_{context_, touches_, checkouts_, admission_};
   FailoverHold hold_{context_, touches_, admission_};
   SessionRecovery recovery_{context_, {marks_, touches_, checkouts_, admission_, hold_}};
+  DemandWatches demand_{context_};
   std::optional<BootTime> grace_ends_;  // of the sessions that attached to an earlier leader
 };
 

@@ -151,6 +151,13 @@ void put(Writer& out, const PullRequest& r) {
 void put(Writer& out, const PullReply& r) {
   out.u8(std::to_underlying(r.permit.verdict)), out.id(r.permit.next);
 }
+void put(Writer& out, const DemandRequest& r) {
+  out.id(r.question.queue), out.boolean(r.question.is_consuming);
+  out.varint(r.question.max_ready), out.varint(r.max_wait_ms);
+}
+void put(Writer& out, const DemandReply& r) {
+  out.boolean(r.wants_messages);
+}
 void put(Writer& out, const HandedOut& e) {
   out.list(e.deliveries, [&](const queue::Delivery& d) { out.delivery(d); });
 }
@@ -335,6 +342,15 @@ void get(Reader& in, PullRequest& r) {
 void get(Reader& in, PullReply& r) {
   get_enum(in, r.permit.verdict, queue::PermitVerdict::deliver);
   r.permit.next = in.id<Ordinal>();
+}
+void get(Reader& in, DemandRequest& r) {
+  r.question.queue = in.id<QueueId>();
+  r.question.is_consuming = in.boolean();
+  r.question.max_ready = static_cast<std::uint32_t>(in.varint());
+  r.max_wait_ms = static_cast<std::uint32_t>(in.varint());
+}
+void get(Reader& in, DemandReply& r) {
+  r.wants_messages = in.boolean();
 }
 void get(Reader& in, HandedOut& e) {
   e.deliveries = in.list([&] { return in.delivery(); });

@@ -12,6 +12,7 @@
 #include "broker/base/result.h"
 #include "broker/queue/admin/message_scan.h"
 #include "broker/queue/delivery.h"
+#include "broker/queue/demand.h"
 #include "broker/queue/part_id.h"
 #include "broker/queue/stream/pull_permit.h"
 #include "broker/queue_group/moves/move_queries.h"
@@ -114,11 +115,16 @@ struct PullRequest {
   queue::StreamClaim claim;
   std::uint64_t messages = 0;
 };
+// See AwaitDemand. It is answered with a DemandReply.
+struct DemandRequest {
+  queue::DemandQuestion question;
+  std::uint32_t max_wait_ms = 0;
+};
 using StreamRequest =
     std::variant<ConsumeRequest, CancelRequest, FetchRequest, CountsRequest, PartRequest,
                  TakenRequest, PrefetchRequest, ReadRequest, BrowseRequest, queue::Unseen,
                  OffsetsRequest, BackupRequest, LimitRequest, LinkRequest, Level3PartRequest,
-                 PartQueryRequest, ScanRequest, MoveRequest, PullRequest>;
+                 PartQueryRequest, ScanRequest, MoveRequest, PullRequest, DemandRequest>;
 
 // To a TakenRequest, a PrefetchRequest, a LimitRequest, a ReadRequest and an Unseen as well.
 struct CancelReply {};
@@ -154,9 +160,12 @@ struct MoveReply {
 struct PullReply {
   queue::PullPermit permit;
 };
+struct DemandReply {
+  bool wants_messages = false;
+};
 using StreamReply = std::variant<queue::ConsumeReply, CancelReply, queue::GetReply, CountsReply,
                                  PartReply, BrowseReply, OffsetsReply, LinkReply, Level3PartReply,
-                                 ScanReply, MoveReply, PullReply>;
+                                 ScanReply, MoveReply, PullReply, DemandReply>;
 
 struct HandedOut {
   std::vector<queue::Delivery> deliveries;

@@ -272,6 +272,8 @@ void QueueLeader::poll(BootTime now) {
     deliveries_.add(handout);
   for (const queue::PermitAnswer& answer : poll_.permits)
     requests_.on_answer(answer);
+  for (const queue::DemandAnswer& answer : poll_.demands)
+    requests_.on_answer(answer);
   for (const queue::CancelNotice& notice : poll_.cancelled) {
     requests_.on_answer(queue::PermitAnswer{notice.session, notice.number, {}});
     deliveries_.add(notice);

@@ -1,5 +1,6 @@
 #include "broker/queue_group/leader/requests.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -225,6 +226,20 @@ bool Requests::serve(const PullRequest& request, Waiting& one, BootTime) {
 void Requests::on_answer(const queue::PermitAnswer& answer) {
   if (const auto asked = pulls_.extract({answer.session, answer.number}))
     by_.streams.reply(asked.mapped(), PullReply{answer.permit});
+}
+
+// The deadlines are aligned, so that the links of idle queues wake the group together.
+bool Requests::serve(const DemandRequest& request, Waiting& one, BootTime now) {
+  const BootTime period = Milliseconds(std::max(request.max_wait_ms, 1u));
+  by_.dispatcher.demand().add(one.requester.session, one.requester.id.value, request.question,
+                              now - now % period + period);
+  return true;
+}
+
+void Requests::on_answer(const queue::DemandAnswer& answer) {
+  if (const SessionStreams::Stream* stream = by_.streams.find(answer.session))
+    by_.streams.reply({answer.session, stream->end.epoch(), session::RequestId(answer.tag)},
+                      DemandReply{answer.wants_messages});
 }
 
 void Requests::answer_links() {

@@ -49,6 +49,7 @@ class Requests {
   void on_answer(const queue::ConsumeAnswer& answer);
   void on_answer(const queue::GetAnswer& answer);
   void on_answer(const queue::PermitAnswer& answer);
+  void on_answer(const queue::DemandAnswer& answer);
 
  private:
   struct Waiting {
@@ -78,6 +79,7 @@ class Requests {
   bool serve(const LimitRequest& request, Waiting& one, BootTime now);
   bool serve(const LinkRequest& request, Waiting& one, BootTime now);
   bool serve(const PullRequest& request, Waiting& one, BootTime now);
+  bool serve(const DemandRequest& request, Waiting& one, BootTime now);
   bool serve(const Level3PartRequest& request, Waiting& one, BootTime now);
   bool serve(const MoveRequest& request, Waiting& one, BootTime now);
   bool serve(const PartQueryRequest& request, Waiting& one, BootTime now);

@@ -98,6 +98,10 @@ void QueueSession::ask(AnyQuery query, Ticket ticket, BootTime now) {
   else if (const auto* move = std::get_if<MoveQuery>(&query))
     read(MoveRequest{catalog_index_, move->question, move->queue, move->payload},
          &MoveReply::answer, ticket);
+  else if (const auto* demand = std::get_if<AwaitDemand>(&query))
+    read(DemandRequest{demand->question,
+                       static_cast<std::uint32_t>(config_.request_timeout.count() / 2)},
+         &DemandReply::wants_messages, ticket);
   else if (const auto* backup = std::get_if<ReadForBackup>(&query))
     read(BackupRequest{catalog_index_, backup->read}, &PartReply::octets, ticket);
   else if (const auto* part = std::get_if<PartQuery>(&query);

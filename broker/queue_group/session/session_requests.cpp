@@ -33,6 +33,11 @@ bool follows_batches(const StreamRequest& request) {
   return is_one_of<CountsRequest, BrowseRequest, ScanRequest, LinkRequest>(request);
 }
 
+bool waits_long(const StreamRequest& request) {
+  if (const auto* pull = std::get_if<PullRequest>(&request)) return pull->messages == 0;
+  return is_one_of<DemandRequest>(request);
+}
+
 }  // namespace
 
 Error no_leader() {
@@ -47,14 +52,13 @@ void SessionRequests::ask(const StreamRequest& request, Replied replied, BootTim
     return refused_.push_back(std::move(replied));
   const auto order = follows_batches(request) ? ClientStream::RequestOrder::after_batches
                                               : ClientStream::RequestOrder::at_once;
-  const auto* pull = std::get_if<PullRequest>(&request);
   asked_[stream_.request(encode_request(request), order)] = {
       .deadline = now + time_limit_,
       .key = key,
       .claimed = is_superseded_by_claims(request),
       .replied = std::move(replied),
       .queue = queue_of_request(request),
-      .long_wait = pull != nullptr && pull->messages == 0 ? long_wait_ : nullptr};
+      .long_wait = waits_long(request) ? long_wait_ : nullptr};
 }
 
 void SessionRequests::on_reply(const session::Reply& reply, BootTime now) {

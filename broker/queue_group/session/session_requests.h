@@ -47,8 +47,8 @@ class SessionRequests {
   void on_ended();
   void tick(BootTime now);
   bool empty() const { return asked_.empty() && refused_.empty(); }
-  // True if all requests are of consumers that wait until they may read, which can take for ever.
-  // Their timeouts need not be noticed at once.
+  // True if all requests are of consumers that wait until they may read, or of federation links
+  // that wait for demand. Their timeouts need not be noticed at once.
   bool rests() const {
     return refused_.empty() && std::ssize(asked_) == long_wait_.use_count() - 1;
   }
