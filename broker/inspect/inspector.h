@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/inspect/cluster_rows.h"
+#include "broker/inspect/link_rows.h"
 #include "broker/inspect/listings.h"
 #include "broker/inspect/log/log_state.h"
 #include "broker/inspect/scope.h"
@@ -58,6 +59,13 @@ class Inspector {
   virtual void collect(const Scope& scope, Done<LogState> done) = 0;
   virtual void collect(const Scope& scope, Done<LogPublisher> done) = 0;
   virtual void collect(const Scope& scope, Done<LogSubscription> done) = 0;
+  // Every link that the catalog defines, also if its owner does not answer.
+  virtual void collect(const Scope& scope, Done<FederationLink> done) = 0;
+  // Only the links that this node owns, paused ones too. It asks no other node.
+  virtual void own_links(Done<FederationLink> done) = 0;
+  // Makes a link reconnect, on whichever node runs it. `done` gets no row if the link is unknown.
+  virtual void restart_link(const std::string& vhost, const std::string& id,
+                            Done<std::string> done) = 0;
   // The same whatever the vhost.
   virtual void collect(const Scope& scope, Done<QueueMemory> done) = 0;
   virtual void collect(const Scope& scope, Done<User> done) = 0;

@@ -387,7 +387,8 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
         return with_cleaner_notice(find_notices(settings_, health_.revocation_lists()), settings_,
                                    health_.cleaner()->read());
       },
-      inspect::age_limits_of(settings_), [this] { inspector_->recorder().reset(); }});
+      inspect::age_limits_of(settings_), [this] { inspector_->recorder().reset(); },
+      &inspector_->link_board()});
   bootstrap_ =
       std::make_unique<cluster::Bootstrap>(member, *database_, *identity_, *peers_, status_);
   lifecycle_ = std::make_unique<Lifecycle>(

@@ -151,6 +151,21 @@ void NodeInspector::reset(metrics::Resettable what, const std::string& node,
   gather_.counts(query, std::move(done));
 }
 
+void NodeInspector::collect(const inspect::Scope& scope,
+                            inspect::Done<inspect::FederationLink> done) {
+  gather_.counts<inspect::FederationLink>(
+      {.asked = std::to_underlying(QueryKind::links), .vhost = scope.vhost},
+      [this, vhost = scope.vhost, done = std::move(done)](auto reported) mutable {
+        links_.all_links(vhost, std::move(reported), std::move(done));
+      });
+}
+
+void NodeInspector::restart_link(const std::string& vhost, const std::string& id,
+                                 inspect::Done<std::string> done) {
+  gather_.counts({.asked = std::to_underlying(QueryKind::restart_link), .vhost = vhost, .name = id},
+                 std::move(done));
+}
+
 void NodeInspector::ask_usage() {
   const auto catalog = status_.catalog();
   if (!catalog || !catalog->has_limits()) return;

@@ -16,6 +16,7 @@
 #include "broker/inspect/node/forecast/limit_forecasts.h"
 #include "broker/inspect/node/health_view.h"
 #include "broker/inspect/node/history/history_recorder.h"
+#include "broker/inspect/node/link_board.h"
 #include "broker/inspect/node/local_node.h"
 #include "broker/inspect/node/log/log_listings.h"
 #include "broker/inspect/node/queue_index.h"
@@ -38,6 +39,7 @@ class NodeInspector final : public inspect::Inspector {
 
   inspect::LocalNode& local_node() { return local_; }
   inspect::HistoryRecorder& recorder() { return recorder_; }
+  inspect::LinkBoard& link_board() { return links_; }
   // Collects the shutdown progress of all other reachable nodes.
   void collect_leaving(std::function<void(std::map<NodeId, cluster::Leaving>)> done);
   NodeId self_id() const { return status_.self; }
@@ -78,6 +80,12 @@ class NodeInspector final : public inspect::Inspector {
   void collect(const inspect::Scope& scope, inspect::Done<inspect::LogSubscription> done) override {
     logs_.collect(scope, std::move(done));
   }
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::FederationLink> done) override;
+  void own_links(inspect::Done<inspect::FederationLink> done) override {
+    links_.owned_links({}, std::move(done));
+  }
+  void restart_link(const std::string& vhost, const std::string& id,
+                    inspect::Done<std::string> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::User> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Node> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Partition> done) override;
@@ -120,6 +128,7 @@ class NodeInspector final : public inspect::Inspector {
   ScatterGather gather_{status_, wire_, worker_};
   inspect::LogListings logs_{settings_, status_, gather_, worker_};
   inspect::SurveyCollector surveys_{status_, gather_, logs_, worker_};
+  inspect::LinkBoard links_{worker_};
   QueueIndex index_;
   inspect::LocalNode local_;
   inspect::HistoryRecorder recorder_{status_, wire_, worker_, local_};

@@ -51,6 +51,9 @@ enum class QueryKind : std::uint8_t {
   log_readers,        // inspect::LogReader
   log_publishers,     // inspect::LogPublisher
   log_subscriptions,  // inspect::LogSubscription
+
+  links,         // inspect::FederationLink, of the links that the node owns
+  restart_link,  // the id in `name`, if such a link is defined
 };
 
 struct Query {

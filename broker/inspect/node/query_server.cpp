@@ -132,6 +132,12 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
                      [respond](std::string rows) { respond({std::move(rows)}); });
   } else if (asked == QueryKind::forecasts) {
     answer_forecast_query(lanes, query, respond);
+  } else if (asked == QueryKind::links && sources_.links != nullptr) {
+    sources_.links->owned_links(
+        query.vhost, [respond](const auto& rows) { respond({encode_rows(rows, Form::full)}); });
+  } else if (asked == QueryKind::restart_link && sources_.links != nullptr) {
+    sources_.links->restart_link(query.vhost, query.name,
+                                 [respond](const auto& ids) { respond({encode_rows(ids)}); });
   } else if (asked == QueryKind::partitions) {
     respond({encode_rows(partition_rows(sources_, wire))});
   } else if (asked == QueryKind::elections) {

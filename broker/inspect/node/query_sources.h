@@ -8,6 +8,7 @@
 #include "broker/cluster/membership/node_status.h"
 #include "broker/inspect/ages/age_limits.h"
 #include "broker/inspect/node/health_view.h"
+#include "broker/inspect/node/link_board.h"
 #include "broker/inspect/node/local_node.h"
 #include "broker/inspect/security_report.h"
 #include "broker/inspect/survey.h"
@@ -26,6 +27,7 @@ struct QuerySources {
   std::function<std::vector<NodeNotice>()> notices;
   AgeLimits age_limits;
   std::function<void()> reset_history;
+  LinkBoard* links = nullptr;
 };
 
 // Receives the encoded answer to a query, once, on any thread.

@@ -1,0 +1,45 @@
+// LinkRecord: what an exchange link has declared at its upstream, and how to reach it. The catalog
+// keeps it as an internal parameter until those resources are deleted, so it outlives the link's
+// policy, upstream and vhost. It has passwords, and is never listed or exported. Pure: any thread.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/federation/link_spec.h"
+
+namespace warren::federation {
+
+struct LinkRecord {
+  static constexpr std::string_view prefix = "federation/record/";
+
+  // These follow from the link's definition.
+  std::string link_key;
+  std::string cluster_name, vhost, exchange;  // of the downstream
+  std::string upstream_name, upstream_exchange;
+  std::vector<std::string> uris;
+  bool keeps_resources = false;
+
+  // The link sets these. They are empty if it has never declared anything.
+  std::string upstream_cluster;  // the name that the upstream reported
+  std::string queue;             // the upstream queue
+  std::string letter;            // "A" or "B": of the upstream exchange that is bound completely
+
+  // The record of a link that has not declared anything.
+  static LinkRecord of(const LinkSpec& spec, std::string cluster_name);
+  static std::optional<LinkRecord> read(std::string_view text);
+  std::string text() const;
+  // The name of the parameter. It depends only on the link, the cluster name and the addresses.
+  std::string name() const;
+
+  // True if both links give their upstream queues the same name.
+  bool names_same_queue(const LinkRecord& other) const;
+  // True if they also have a host, port and vhost in common, whatever their accounts are.
+  bool shares_queue(const LinkRecord& other) const;
+
+  bool operator==(const LinkRecord&) const = default;
+};
+
+}  // namespace warren::federation
