@@ -1,4 +1,5 @@
-// Channel: an AMQP 0-9-1 source or destination: a connection with one channel. One thread.
+// Channel: an AMQP 0-9-1 source or destination: one channel, on a connection of its own or on one
+// of a ConnectionPool. One thread.
 #pragma once
 
 #include <functional>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "broker/amqp_client/connection.h"
+#include "broker/shovel/connection_pool.h"
 #include "broker/shovel/delivery_reader.h"
 #include "broker/shovel/transfer_end.h"
 
@@ -20,6 +22,13 @@ class Channel final : public TransferEnd {
   // The broker lists the connection under `name`.
   Channel(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance,
           const std::string& name, bool wants_native_frames = false);
+  // A channel on a shared connection. open() needs no `connect_in_process`. disconnect(), close()
+  // and the destructor close only the channel, and the broker requeues its messages. After close()
+  // or a connection error, create a new Channel. After a channel error, reopen() is enough.
+  // A channel for declarations and bindings has Side::source and no allowance. It needs an event of
+  // its own if another coroutine than the engine's uses it. That event is notified when it fails.
+  Channel(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance, std::string name,
+          std::shared_ptr<ConnectionPool> pool, Side side);
   ~Channel() override { connection_->close(); }
 
   // Closes the channel and opens a new one. On success the broker has processed everything that was
@@ -42,6 +51,16 @@ class Channel final : public TransferEnd {
   asio::awaitable<Outcome<Reply>> call(amqp::Method request);
   // Buffers the method until flush().
   void send(const amqp::Method& method);
+  // Waits up to a minute for the next reply of this type, and skips others. With send() it
+  // pipelines many requests in one round trip.
+  template <typename Reply>
+  asio::awaitable<Outcome<Reply>> receive();
+  // These two REQUIRE: open() has succeeded.
+  ChannelNumber number() const;
+  // From connection.start, for example "cluster_name", "product" and "version".
+  const amqp::FieldTable& server_properties() const;
+  // The reply code with which the broker has closed the connection, such as 403 or 503; or else 0.
+  std::uint16_t connection_close_code() const;
   // The largest properties that fit into the broker's frames, in bytes.
   std::size_t properties_limit() const;
   // Messages keep their native slices; see amqp_codec/native_frames.h.
@@ -78,6 +97,11 @@ class Channel final : public TransferEnd {
 template <typename Reply>
 asio::awaitable<Outcome<Reply>> Channel::call(amqp::Method request) {
   if (inbox_.error.empty()) send(request);
+  co_return co_await receive<Reply>();
+}
+
+template <typename Reply>
+asio::awaitable<Outcome<Reply>> Channel::receive() {
   Outcome<amqp::Method> answer = co_await reply(Reply::info.key());
   if (!answer) co_return std::unexpected(answer.error());
   co_return std::get<Reply>(*std::move(answer));
