@@ -137,6 +137,7 @@ void LeaseRenewal::release(const proto::LeaseRefusal& refusal) {
 
 void LeaseRenewal::publish() {
   const BootTime now = lane().reactor().now();
+  if (with_.node_status.routes_until.load() <= now) ++with_.node_status.lease_lapses;
   // The lease may have expired since the last check, and a client may have seen that and be
   // waiting.
   const bool lapsed = with_.node_status.routes_until.exchange(lease_.valid_until()) <= now;

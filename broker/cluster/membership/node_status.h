@@ -21,6 +21,8 @@ class NodeStatus {
   std::atomic<NodeId> self;                         // empty until the node has a cluster
   std::atomic<Incarnation> incarnation;             // empty between two incarnations
   std::atomic<BootTime> routes_until{BootTime(0)};  // when the routing lease expires
+  // Changes before a lease that has expired is renewed, so that a reader cannot miss the gap.
+  std::atomic<std::uint64_t> lease_lapses{0};
   std::atomic<bool> serving{false};
   std::atomic<bool> drained{false};  // by an operator: no clients and no leadership
 
