@@ -16,14 +16,21 @@ namespace warren::federation {
 
 namespace {
 
-// The host, port and vhost of each URI.
-std::set<std::string> addresses_in(const LinkRecord& record) {
+// The vhost of each URI, after its host and port if `with_hosts` is set.
+std::set<std::string> addresses_in(const LinkRecord& record, bool with_hosts) {
   std::set<std::string> addresses;
   for (const std::string& text : record.uris)
     if (const auto uri = amqp_client::parse_uri(text))
-      addresses.insert(fmt::format("{}:{}/{}", uri->host, uri->port_or_default(),
-                                   uri->vhost.value_or(record.vhost)));
+      addresses.insert(
+          (with_hosts ? fmt::format("{}:{}/", uri->host, uri->port_or_default()) : "") +
+          uri->vhost.value_or(record.vhost));
   return addresses;
+}
+
+bool share_an_address(const LinkRecord& one, const LinkRecord& other, bool with_hosts) {
+  const std::set<std::string> own = addresses_in(one, with_hosts);
+  return std::ranges::any_of(addresses_in(other, with_hosts),
+                             [&](const std::string& address) { return own.contains(address); });
 }
 
 // Names need not be UTF-8, which JSON requires.
@@ -56,8 +63,7 @@ std::optional<LinkRecord> LinkRecord::read(std::string_view text) {
                     .upstream_exchange = unescaped_at(given, "upstream_exchange"),
                     .keeps_resources = json_util::flag_at(given, "keeps_resources"),
                     .upstream_cluster = unescaped_at(given, "upstream_cluster"),
-                    .queue = unescaped_at(given, "queue"),
-                    .letter = json_util::text_at(given, "letter")};
+                    .queue = unescaped_at(given, "queue")};
   for (const boost::json::value& uri : json_util::items_at(given, "uris"))
     if (const auto* string = uri.if_string()) record.uris.emplace_back(*string);
   if (record.link_key.empty() || record.uris.empty()) return std::nullopt;
@@ -76,27 +82,23 @@ std::string LinkRecord::text() const {
                           {"uris", boost::json::array(uris.begin(), uris.end())},
                           {"keeps_resources", keeps_resources},
                           {"upstream_cluster", escaped(upstream_cluster)},
-                          {"queue", escaped(queue)},
-                          {"letter", letter}});
+                          {"queue", escaped(queue)}});
 }
 
 std::string LinkRecord::name() const {
   std::uint64_t place = routing::stable_hash(cluster_name);
-  for (const std::string& address : addresses_in(*this))
+  for (const std::string& address : addresses_in(*this, true))
     place = routing::stable_hash(address, place);
   return fmt::format("{}{}/{:016x}", prefix, link_key, place);
 }
 
 bool LinkRecord::names_same_queue(const LinkRecord& other) const {
   return cluster_name == other.cluster_name && vhost == other.vhost && exchange == other.exchange &&
-         upstream_exchange == other.upstream_exchange;
+         upstream_exchange == other.upstream_exchange && share_an_address(*this, other, false);
 }
 
 bool LinkRecord::shares_queue(const LinkRecord& other) const {
-  if (!names_same_queue(other)) return false;
-  const std::set<std::string> own = addresses_in(*this);
-  return std::ranges::any_of(addresses_in(other),
-                             [&](const std::string& address) { return own.contains(address); });
+  return names_same_queue(other) && share_an_address(*this, other, true);
 }
 
 }  // namespace warren::federation

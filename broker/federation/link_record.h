@@ -25,7 +25,6 @@ struct LinkRecord {
   // The link sets these. They are empty if it has never declared anything.
   std::string upstream_cluster;  // the name that the upstream reported
   std::string queue;             // the upstream queue
-  std::string letter;            // "A" or "B": of the upstream exchange that is bound completely
 
   // The record of a link that has not declared anything.
   static LinkRecord of(const LinkSpec& spec, std::string cluster_name);
@@ -34,9 +33,9 @@ struct LinkRecord {
   // The name of the parameter. It depends only on the link, the cluster name and the addresses.
   std::string name() const;
 
-  // True if both links give their upstream queues the same name.
+  // True if their upstream queues have the same name and vhost, on whichever hosts.
   bool names_same_queue(const LinkRecord& other) const;
-  // True if they also have a host, port and vhost in common, whatever their accounts are.
+  // True if they also have a host and port in common, whatever their accounts are.
   bool shares_queue(const LinkRecord& other) const;
 
   bool operator==(const LinkRecord&) const = default;

@@ -13,8 +13,13 @@ namespace warren::federation {
 
 namespace {
 
-// A queue with a slow consumer can become full twice a second.
-constexpr std::chrono::minutes blocked_warning_interval{10};
+// A queue with a slow consumer can become full twice a second, and every message can be malformed.
+bool is_warning_due(shovel::Clock::time_point& next) {
+  constexpr std::chrono::minutes interval{10};
+  if (shovel::Clock::now() < next) return false;
+  next = shovel::Clock::now() + interval;
+  return true;
+}
 
 const std::string& random_uri(const std::vector<std::string>& uris) {
   if (uris.size() == 1) return uris.front();
@@ -90,10 +95,8 @@ void LinkRunner::set_running() {
 }
 
 void LinkRunner::set_blocked(std::string reason) {
-  if (!enter(LinkState::blocked, std::move(reason))) return;
-  if (shovel::Clock::now() < next_blocked_warning_) return;
-  next_blocked_warning_ = shovel::Clock::now() + blocked_warning_interval;
-  runtime::log_warning("{} is blocked: {}", label(), status_.reason);
+  if (enter(LinkState::blocked, std::move(reason)) && is_warning_due(next_blocked_warning_))
+    runtime::log_warning("{} is blocked: {}", label(), status_.reason);
 }
 
 // With several URIs the reason can differ for each attempt, so only the first is a warning.
@@ -106,6 +109,13 @@ void LinkRunner::set_error(std::string reason) {
   if (had_failed) return runtime::log_debug("{} has failed again: {}", label(), status_.reason);
   runtime::log_warning("{} is not moving messages, and keeps retrying: {}", label(),
                        status_.reason);
+}
+
+void LinkRunner::note_error(std::string text) {
+  status_.last_error = std::move(text);
+  status_.last_error_ms = runtime::wall_ms_now();
+  if (is_warning_due(next_error_warning_))
+    runtime::log_warning("{}: {}", label(), status_.last_error);
 }
 
 void LinkRunner::count_transferred(std::uint64_t messages) {

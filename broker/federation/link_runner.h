@@ -53,6 +53,8 @@ class LinkRunner {
   void set_blocked(std::string reason);
   // run() calls it for a failed attempt. A link calls it for a failure that it retries itself.
   void set_error(std::string reason);
+  // Records a problem that does not stop the link, such as a malformed header.
+  void note_error(std::string text);
   void set_backlog(std::optional<std::uint64_t> messages) { status_.backlog = messages; }
   // Call it once for each batch.
   void count_transferred(std::uint64_t messages);
@@ -68,7 +70,7 @@ class LinkRunner {
   shovel::AsyncEvent stopped_;
   LinkStatus status_;
   RecentRate rate_;
-  shovel::Clock::time_point next_blocked_warning_;
+  shovel::Clock::time_point next_blocked_warning_, next_error_warning_;
   bool is_stopping_ = false;
 };
 
