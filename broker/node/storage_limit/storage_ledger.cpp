@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 namespace warren {
 
 service::StorageAccounts::Allowances StorageLedger::add(const StorageRound& round, BootTime now) {
-  const bool is_current = add_groups(round);
+  const bool is_electing = awaits_election(round, now);
+  const bool is_current = add_groups(round) && !is_electing;
   std::map<std::string, Totals> totals;
   for (const auto& [id, group] : groups_)
     for (const proto::VhostBytes& row : group.vhosts())
@@ -21,6 +23,22 @@ service::StorageAccounts::Allowances StorageLedger::add(const StorageRound& roun
     allowances[name] = decide(vhost, limit, totals[name], now);
   }
   return allowances;
+}
+
+// A silent leader is no longer asked, and its followers may not have applied its last commits. Only
+// its successor's report is certain to include them. The wait is bounded, because a group without a
+// quorum must not use up the room of the vhosts that publish elsewhere.
+bool StorageLedger::awaits_election(const StorageRound& round, BootTime now) {
+  std::set<GroupId> led;
+  for (const proto::StoredBytesReply& reply : round.replies)
+    for (const proto::GroupBytes& row : reply.groups())
+      if (row.leads()) led.emplace(row.group());
+  const auto has_leader = [&](GroupId id) { return is_local(id) || led.contains(id); };
+  if (std::ranges::all_of(round.groups, has_leader))
+    leaderless_since_.reset();
+  else if (!leaderless_since_)
+    leaderless_since_ = now;
+  return leaderless_since_ && now < *leaderless_since_ + report_patience;
 }
 
 // A group that no node reports keeps its last report. A deposed leader's report is older than its
@@ -48,19 +66,22 @@ bool StorageLedger::add_groups(const StorageRound& round) {
 // in no report. Only those that were decided before the previous round ended are certain to be.
 void StorageLedger::add_publishes(const StorageRound& round, bool is_current,
                                   std::map<std::string, Totals>& totals) {
-  std::map<std::pair<NodeId, std::string>, std::uint64_t> measured;
-  for (const proto::StoredBytesReply& reply : round.replies)
+  std::map<NodeId, std::map<std::string, std::uint64_t>> measured;
+  for (const proto::StoredBytesReply& reply : round.replies) {
+    const NodeId node(reply.node());
+    const auto known = measured_.find(node);
+    auto& by_vhost = measured[node];
     for (const proto::VhostPublishes& row : reply.publishes()) {
-      const std::pair key(NodeId(reply.node()), row.vhost());
-      const auto known = measured_.find(key);
-      // The counts of a node that has restarted begin at 0.
-      const std::uint64_t before =
-          std::min(known == measured_.end() ? UINT64_MAX : known->second, row.decided_bytes());
-      measured[key] = is_current ? row.decided_bytes() : before;
+      // The counts begin at 0 for a vhost that the node's previous reply did not name, and after a
+      // restart of the node.
+      const std::uint64_t before = std::min(
+          known == measured_.end() ? UINT64_MAX : known->second[row.vhost()], row.decided_bytes());
+      by_vhost[row.vhost()] = is_current ? row.decided_bytes() : before;
       Totals& total = totals[row.vhost()];
       total.unmeasured += row.admitted_bytes() - std::min(before, row.admitted_bytes());
-      if (key.first == self_) total.admitted_here = row.admitted_bytes();
+      if (node == self_) total.admitted_here = row.admitted_bytes();
     }
+  }
   measured_ = std::move(measured);
 }
 

@@ -7,7 +7,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "broker/base/clock.h"
@@ -35,6 +34,7 @@ class StorageLedger {
   // For how long publishes wait while undecided publishes take up the rest of the limit.
   static constexpr Milliseconds undecided_patience{1000};
   // For how long they wait for every group's leader to report on a new limit, or after a start.
+  // Decided publishes also stay charged for this long while a group has no leader.
   static constexpr Milliseconds report_patience{3000};
 
   explicit StorageLedger(NodeId self) : self_(self) {}
@@ -54,6 +54,7 @@ class StorageLedger {
     std::uint64_t admitted_here = 0;
   };
 
+  bool awaits_election(const StorageRound& round, BootTime now);
   // Returns false if a group may have stored more than its last report says.
   bool add_groups(const StorageRound& round);
   void add_publishes(const StorageRound& round, bool is_current,
@@ -64,9 +65,11 @@ class StorageLedger {
 
   const NodeId self_;
   std::map<GroupId, proto::GroupBytes> groups_;  // the latest report of each
+  std::optional<BootTime> leaderless_since_;     // since when some group has had no leader's report
   std::map<std::string, Vhost> vhosts_;
-  // For each node and vhost, the decided bytes that the next round is certain to see.
-  std::map<std::pair<NodeId, std::string>, std::uint64_t> measured_;
+  // For each node that answered the last round, and each vhost: the decided bytes that the next
+  // round is certain to see.
+  std::map<NodeId, std::map<std::string, std::uint64_t>> measured_;
 };
 
 }  // namespace warren

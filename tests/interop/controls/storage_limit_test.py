@@ -257,6 +257,8 @@ def test_the_limit_holds_while_the_leader_is_frozen_and_after_its_restart(full, 
     leader = full.leader_of("q")
     survivor = leader % 3 + 1
     channel = full.channel(survivor)
+    # A frozen leader's group counts with the size that the survivor has last measured.
+    wait_until(lambda: usage(full, survivor)["full"], what="the survivor's measurement")
 
     def is_refused_and_has_new_leader():
         assert not is_accepted(channel, "q")

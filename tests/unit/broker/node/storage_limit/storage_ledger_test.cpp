@@ -86,6 +86,35 @@ TEST_F(StorageLedgerTest, PublishesStayChargedWhileAGroupIsNotMeasured) {
     EXPECT_EQ(measure({stored_reply(1, 0, 2 * mib, 2 * mib)}, {NodeId(2)}).admit_below, 0u);
 }
 
+TEST_F(StorageLedgerTest, ANodesFirstPublishesAreChargedWhileAGroupIsNotMeasured) {
+  proto::StoredBytesReply idle = stored_reply(1, 0);
+  idle.clear_publishes();
+  measure({idle, stored_reply(2, 98 * mib)});
+  for (int round = 0; round < 3; ++round)
+    EXPECT_EQ(measure({stored_reply(1, 0, 2 * mib, 2 * mib)}, {NodeId(2)}).admit_below, 0u);
+}
+
+TEST_F(StorageLedgerTest, PublishesStayChargedUntilASilentLeadersSuccessorReports) {
+  measure({stored_reply(1, 0), stored_reply(2, 98 * mib)});
+  const proto::StoredBytesReply publisher = stored_reply(1, 0, 2 * mib, 2 * mib);
+  proto::StoredBytesReply follower = stored_reply(2, 99 * mib);
+  follower.mutable_groups(0)->set_leads(false);
+  for (int round = 0; round < 3; ++round)
+    EXPECT_EQ(measure({publisher}).admit_below, 0u);
+  for (int round = 0; round < 3; ++round)
+    EXPECT_EQ(measure({publisher, follower}).admit_below, 0u);
+  EXPECT_TRUE(measure({publisher, stored_reply(2, vhost_limit)}).is_full);
+}
+
+TEST_F(StorageLedgerTest, AGroupThatStaysWithoutALeaderKeepsNoPublishCharged) {
+  measure({stored_reply(1, 0), stored_reply(2, 98 * mib)});
+  const std::vector replies{stored_reply(1, 0, 2 * mib, 2 * mib)};
+  measure(replies);
+  now += StorageLedger::report_patience;
+  measure(replies);
+  EXPECT_EQ(measure(replies).admit_below, 4 * mib);
+}
+
 TEST_F(StorageLedgerTest, ADeposedLeadersReportIsIgnored) {
   proto::StoredBytesReply deposed = stored_reply(2, 0);
   deposed.mutable_groups(0)->set_applied(9);
