@@ -153,9 +153,8 @@ def test_messages_that_fall_due_or_die_meanwhile_return_once_and_in_order(
         assert channel.queue_declare("logged", True).method.message_count == dying
         assert [channel.basic_get("due")[2] for _ in range(1000)] == [
             b"%05d" % number for number in range(1000)]
-    rows = ctl(target, "list_queues", "-p", "moving", "name", "messages", "messages_delayed")
-    assert next(row["messages"] + row["messages_delayed"] for row in rows
-                if row["name"] == "due") == count
+    rows = ctl(target, "list_queues", "-p", "moving", "name", "messages")
+    assert {"name": "due", "messages": count} in rows  # it includes those that are not due yet
 
 
 def test_a_full_disk_leaves_nothing_behind(source: MqttCluster, tmp_path: pathlib.Path) -> None:
