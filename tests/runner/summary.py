@@ -7,6 +7,8 @@ passed even if it skipped all its cases, so skips are read from each test's outp
 
 A skip means that a prerequisite is missing, unless its reason begins with "not applicable". If the
 variable CI is set, a missing prerequisite is a failure.
+
+The failed cases of pytest come last, one on each line, because CI may keep only the end of a log.
 """
 
 import dataclasses
@@ -20,7 +22,14 @@ PYTEST_SKIP = re.compile(r"^SKIPPED \[(\d+)\] (\S+): (.*)", re.MULTILINE)
 PYTEST_TOTALS = re.compile(r"^(?:=+ )?(\d+ [a-z]+(?:, \d+ [a-z]+)*) in [\d.]+s\b", re.MULTILINE)
 GOOGLETEST_SKIP = re.compile(r"^\S+:\d+: Skipped\n(.*)", re.MULTILINE)
 SCRIPT_SKIP = re.compile(r"^(?:(\S+): )?SKIPPED[:,] (.*)", re.MULTILINE)
+PYTEST_REPORTS = re.compile(r"^=+ (?:FAILURES|ERRORS) =+\n(.*?)(?=^={3,} [^\n]* ={3,}$|\Z)",
+                            re.MULTILINE | re.DOTALL)
+PYTEST_CASE = re.compile(r"^_+ ([^_ ].*) _+$", re.MULTILINE)
+PYTEST_CAPTURE = re.compile(r"^-+ Captured ", re.MULTILINE)
+PYTEST_ERROR = re.compile(r"(?:^E(?: .*)?\n)+", re.MULTILINE)
+PYTEST_PLACE = re.compile(r"^(?:\S*/)?(\w+\.py:\d+):", re.MULTILINE)
 LAST_LINES = 8
+CASES_OF_A_SUITE = 5
 
 
 @dataclasses.dataclass
@@ -39,6 +48,7 @@ class Result:
     status: str  # passed, failed or skipped
     skips: list[Skip]
     last_lines: list[str]
+    failed_cases: list[str]
 
 
 def pytest_count(output: str, outcome: str) -> int:
@@ -56,6 +66,24 @@ def skips_in(output: str) -> list[Skip]:
     return skips + [Skip(reason, part) for part, reason in SCRIPT_SKIP.findall(output)]
 
 
+def describe_failure(case: str, report: str) -> str:
+    """Names the innermost line of a test file, and the last exception."""
+    traceback = PYTEST_CAPTURE.split(report)[0]
+    places = PYTEST_PLACE.findall(traceback)
+    places = [place for place in places if "_test.py:" in place] or places
+    errors = PYTEST_ERROR.findall(traceback)
+    text = re.sub(r"(?m)^E", "", errors[-1]) if errors else traceback
+    return f"{case}{f' ({places[-1]})' if places else ''}: {' '.join(text.split())[:300]}"
+
+
+def failed_cases_in(output: str) -> list[str]:
+    """Reads the tracebacks, because pytest's own summary depends on its option -r."""
+    _, *parts = PYTEST_CASE.split("".join(PYTEST_REPORTS.findall(output)))
+    cases = list(map(describe_failure, parts[::2], parts[1::2]))
+    omitted = len(cases) - CASES_OF_A_SUITE
+    return cases[:CASES_OF_A_SUITE] + ([f"and {omitted} more"] if omitted > 0 else [])
+
+
 def result_of(case: ElementTree.Element) -> Result:
     output = case.findtext("system-out") or ""
     last_lines = [line[:300] for line in output.splitlines() if line.strip()][-LAST_LINES:]
@@ -70,7 +98,8 @@ def result_of(case: ElementTree.Element) -> Result:
         status, skips = "skipped", skips or [Skip(last_lines[-1] if last_lines else "no reason")]
     else:
         status = "failed"  # also if its program is missing, or its fixture has failed
-    return Result(case.get("name", ""), status, skips, last_lines)
+    failed_cases = failed_cases_in(output) if status == "failed" else []
+    return Result(case.get("name", ""), status, skips, last_lines, failed_cases)
 
 
 def read_results(folder: pathlib.Path) -> list[Result]:
@@ -110,6 +139,8 @@ def main() -> int:
     print_section("Failed tests:", failed)
     statuses = [result.status for result in results]
     print(", ".join(f"{statuses.count(one)} {one}" for one in ("passed", "failed", "skipped")))
+    print_section("Failed cases:", [f"{result.name}: {case}" for result in results
+                                    for case in result.failed_cases])
     return 1 if failed or failed_stages else 0
 
 

@@ -30,16 +30,32 @@ set_tests_properties(script PROPERTIES SKIP_RETURN_CODE 77)
 set_tests_properties(Unit.Case PROPERTIES SKIP_REGULAR_EXPRESSION "  SKIPPED ")
 set_tests_properties(disabled PROPERTIES DISABLED ON)
 """
+FAILING_CASES = """
+import json, pytest
+@pytest.fixture
+def node(): raise OSError("no port")
+def test_passes(): print("E not an error")
+def test_starts(node): pass
+def test_counts(): print("E not an error"); assert len("ab") == 3
+def test_parses(): json.loads("")
+def test_differs(): pytest.fail("Seed 1\\ndiffers", pytrace=False)
+"""
+FAILING_TESTS = f"""
+add_test(suite {sys.executable} -m pytest -q -rP -p no:cacheprovider cases_test.py)
+"""
+
+
+def run_ctest(folder: pathlib.Path, cases: str, tests: str) -> pathlib.Path:
+    (folder / "cases_test.py").write_text(cases)
+    (folder / "CTestTestfile.cmake").write_text(tests)
+    subprocess.run(["ctest", "--output-junit", folder / "stage.xml"], cwd=folder, check=False,
+                   env=os.environ | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PY_COLORS": "0"})
+    return folder
 
 
 @pytest.fixture(scope="module")
 def results(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("results")
-    (folder / "cases_test.py").write_text(CASES)
-    (folder / "CTestTestfile.cmake").write_text(TESTS)
-    subprocess.run(["ctest", "--output-junit", folder / "stage.xml"], cwd=folder, check=False,
-                   env=os.environ | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PY_COLORS": "0"})
-    return folder
+    return run_ctest(tmp_path_factory.mktemp("results"), CASES, TESTS)
 
 
 def summary_of(results, ci):
@@ -69,3 +85,14 @@ def test_in_ci_only_a_case_that_does_not_apply_may_be_skipped(results):
         "all_skipped", "partly_skipped", "without_reason", "script", "clients", "Unit.Case",
         "disabled", "not_built"]
     assert totals == "2 passed, 8 failed, 0 skipped"
+
+
+def test_each_failed_case_has_a_line_at_the_end(tmp_path):
+    summary = summary_of(run_ctest(tmp_path, FAILING_CASES, FAILING_TESTS), ci="true")
+    assert summary.partition("Failed cases:\n")[2].splitlines() == [
+        "  suite: ERROR at setup of test_starts (cases_test.py:4): OSError: no port",
+        "  suite: test_counts (cases_test.py:7): AssertionError: assert 2 == 3 + where 2 = "
+        "len('ab')",
+        "  suite: test_parses (cases_test.py:8): json.decoder.JSONDecodeError: Expecting value: "
+        "line 1 column 1 (char 0)",
+        "  suite: test_differs: Seed 1 differs"]
