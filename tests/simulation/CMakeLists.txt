@@ -16,10 +16,10 @@ target_link_libraries(simulation PRIVATE simulation_objects)
 include(ProcessorCount)
 ProcessorCount(cores)
 add_test(NAME simulation COMMAND simulation --seeds 1..100 --check-cases)
-add_test(NAME simulation_more_seeds COMMAND simulation --seeds 101..300)
+add_test(NAME simulation_more_seeds COMMAND simulation --seeds 101..150)
 # Only `tests/run full` runs these two.
 add_test(NAME simulation_further_seeds CONFIGURATIONS Full
-  COMMAND simulation --seeds 301..1000 --check-cases)
+  COMMAND simulation --seeds 151..1000 --check-cases)
 add_test(NAME simulation_new_seeds CONFIGURATIONS Full
   COMMAND simulation --new-seeds 200 --check-cases)
 # Runs without faults have no violation, and fail because they miss rare cases.
