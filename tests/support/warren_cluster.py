@@ -30,6 +30,7 @@ SANITIZED = "san" in BUILD.name
 REACTORS = int(os.environ.get("WARREN_TEST_REACTORS", "2"))
 HTTP_OFFSET = 10000  # deploy/quickstart's rule
 CTL = BUILD / "broker" / "warrenctl"
+IMPATIENT = "warren.lead_patience_ms=100"
 
 
 def wait_until(condition, timeout=timing.HANG_S, interval=0.05, what="the condition"):
@@ -168,6 +169,15 @@ class Cluster:
         return wait_until(
             lambda: all(row["leader"] for row in self.groups(node).values()) and self.groups(node),
             timeout, interval=0.2, what="a leader in every group")
+
+    def wait_for_preferred_leaders(self) -> None:
+        """Afterwards no group changes its leader without a fault. A node gets its groups back only
+        after warren.lead_patience_ms, so set IMPATIENT."""
+        def are_in_place() -> bool:
+            preferred = [row["leader"] for row in self.http(1, "/api/warren/copies")]
+            return preferred[1:] == [row["leader"] for row in self.groups(1).values()][1:]
+
+        wait_until(are_in_place, interval=0.2, what="the preferred leaders to lead")
 
     def parameters(self, node, **options):
         options.setdefault("heartbeat", 30)

@@ -6,11 +6,12 @@ from collections.abc import Iterator
 import pytest
 from mqtt_cluster import MqttCluster
 from tenant import Tenant
+from warren_cluster import IMPATIENT
 
 
 @pytest.fixture(scope="session")
 def cluster() -> Iterator[MqttCluster]:
-    cluster = MqttCluster(nodes=3)
+    cluster = MqttCluster(nodes=3, settings=[IMPATIENT])
     try:
         cluster.start()
         cluster.wait_for_leaders(1)
@@ -21,5 +22,6 @@ def cluster() -> Iterator[MqttCluster]:
 
 @pytest.fixture
 def tenant(cluster: MqttCluster) -> Iterator[Tenant]:
+    cluster.wait_for_preferred_leaders()  # an earlier test may have killed a node
     with Tenant(cluster, uuid.uuid4().hex[:8]) as tenant:
         yield tenant

@@ -79,7 +79,6 @@ class Tenant(contextlib.ExitStack):
 
     def move_to_another_leader(self, queue: str) -> None:
         leader = self.leader_of(queue)
-        # A node that an earlier test has restarted may lead no group yet.
         others = self.cluster.names() - {self.cluster.node(leader)["name"]}
         targets = wait_until(lambda: [row["leader"] for row in self.api(1).get("warren/groups")
                                       if row["kind"] == "queues" and row["leader"] in others])

@@ -9,10 +9,13 @@ import pytest
 import timing
 from confluent_kafka import Consumer, Producer
 from confluent_kafka.admin import AdminClient, NewTopic
+from kafka_client import KafkaClient
 from kafka_cluster import KafkaCluster
 from kafka_peer import KafkaPeer
+from warren_cluster import IMPATIENT, wait_until
 
 SETTINGS = [
+    IMPATIENT,
     "warren.cleaner_interval_ms=50",
     "warren.cleaner_memory_bytes=4096",
     "warren.cleaner_bytes_per_second=4000000",
@@ -31,6 +34,18 @@ def cluster() -> Iterator[KafkaCluster]:
         yield cluster
     finally:
         cluster.destroy()
+
+
+@pytest.fixture(autouse=True)
+def _recovered_cluster(request: pytest.FixtureRequest) -> None:
+    """An earlier test may have killed or frozen a node."""
+    if "cluster" not in request.fixturenames:
+        return
+    cluster = request.getfixturevalue("cluster")
+    cluster.wait_for_preferred_leaders()
+    for node in range(1, cluster.nodes + 1):
+        with KafkaClient(cluster.kafka_address(node)) as client:
+            wait_until(lambda one=client: len(one.brokers()) == cluster.nodes, what="all brokers")
 
 
 @pytest.fixture

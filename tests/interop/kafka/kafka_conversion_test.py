@@ -129,7 +129,7 @@ def test_each_codec_is_stored_cleaned_and_converted(producer, consumer, create_t
                                                     channel, streams, codec, number):
     topic = create_topic(1, COMPACTED)
     values = [b"%d" % index * 20_000 for index in range(6)]  # more than one block of each codec
-    client = producer({"compression.codec": codec, "linger.ms": 1000})
+    client = producer({"compression.codec": codec, "linger.ms": 60_000})
     client.list_topics(topic, timeout=timing.HANG_S)
     for key, value in zip("abcacd", values, strict=True):
         client.produce(topic, value, key, partition=0)

@@ -20,6 +20,7 @@ from kafka_peer import (
     INT64,
     STRING,
     Api,
+    Closed,
     Record,
     parse_batches,
     parse_records,
@@ -61,6 +62,10 @@ LATEST, EARLIEST, HIGHEST = -1, -2, -3
 OUT_OF_RANGE, UNKNOWN, UNAVAILABLE, REFUSED = 1, 3, 6, 29
 
 
+def if_available(partitions):
+    return all(one.error != UNAVAILABLE for one in partitions) and partitions
+
+
 class Reader(KafkaClient):
     def ask(self, topic, offsets, version=12, limit=1 << 20, epoch=-1, **fields):
         """`offsets` has one for each partition, from 0 on."""
@@ -71,15 +76,21 @@ class Reader(KafkaClient):
     def answer(self):
         return self.receive().topics[0].partitions
 
-    def fetch(self, topic, offsets, **fields):
+    def fetch_once(self, topic, offsets, **fields):
         self.ask(topic, offsets, **fields)
         return self.answer()
 
+    def fetch(self, topic, offsets, **fields):
+        """Like any client, it asks again if a group has been too slow for a response."""
+        return wait_until(lambda: if_available(self.fetch_once(topic, offsets, **fields)),
+                          what="an answer of every group")
+
     def stall(self, topic, offsets):
-        """Fetches from each offset of partition 0, and reads nothing."""
+        """Fetches from each offset of partition 0, and reads nothing. The node may disconnect it."""
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-        for offset in offsets:
-            self.ask(topic, [offset], wait_ms=500)
+        with contextlib.suppress(Closed):
+            for offset in offsets:
+                self.ask(topic, [offset], wait_ms=500)
 
     def is_quiet(self, seconds=0.3):
         return not select.select([self.socket], [], [], seconds)[0]
@@ -158,13 +169,19 @@ def test_limits_leave_one_whole_batch_and_every_partition_gets_its_turn(reader, 
     for number in range(9):
         client.produce(topic, number % 3, [bytes(1000)])
 
-    def counts(**limits):
-        return [len(offsets_in(one)) for one in client.fetch(topic, [0, 0, 0], **limits)]
+    def counts(times, **limits):
+        """A slow group would lose its turn, so each attempt has a new connection."""
+        def attempt():
+            fresh = reader()
+            answers = [fresh.fetch_once(topic, [0, 0, 0], **limits) for _ in range(times)]
+            return all(map(if_available, answers)) and answers
 
-    assert counts(limit=2500) == [2, 2, 2]
-    assert [counts(max_bytes=0) for _ in range(3)] == [[1, 0, 0], [0, 1, 0], [0, 0, 1]]
-    assert [counts(limit=10) for _ in range(3)] == [[1, 0, 0], [0, 1, 0], [0, 0, 1]]
-    assert counts(max_bytes=4700) == [3, 1, 0]
+        return [[len(offsets_in(one)) for one in answer] for answer in wait_until(attempt)]
+
+    in_turn = [[1, 0, 0], [0, 1, 0], [0, 0, 1], [1, 0, 0]]
+    assert counts(1, limit=2500) == [[2, 2, 2]]
+    assert counts(4, max_bytes=0) == counts(4, limit=10) == in_turn
+    assert counts(1, max_bytes=4700) == [[3, 1, 0]]
 
 
 def test_a_pause_a_revoked_permission_and_a_deletion_apply_during_a_wait(reader, api, name):
@@ -289,7 +306,7 @@ def test_a_frozen_leader_holds_up_only_its_partitions(cluster, reader, create_to
     try:
         cluster.hang(frozen)
         began = time.monotonic()
-        found = client.fetch(topic, [0] * 6, wait_ms=LONG_MS)
+        found = client.fetch_once(topic, [0] * 6, wait_ms=LONG_MS)
         assert timing.at_most(time.monotonic() - began, 0.4)
         assert {one.error for one in found} <= {0, UNAVAILABLE} and any(map(offsets_in, found))
         wait_until(lambda: all(map(offsets_in, client.fetch(topic, [0] * 6))))

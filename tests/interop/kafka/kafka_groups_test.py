@@ -111,12 +111,13 @@ def test_a_static_leader_returns_without_a_rebalance_and_fences_its_predecessor(
 
 
 def test_a_silent_member_times_out(peer, topic, name):
-    member = Member(peer(), name, topic)
+    """Its version joins with one request, so it cannot time out before it is a member."""
+    member = Member(peer(), name, topic, version=3)
     began = time.monotonic()
-    member.send_join(session_ms=300)
+    member.send_join(session_ms=1000)
     member.joined()
     wait_until(lambda: member.describe().state == "Empty")
-    assert time.monotonic() - began >= 0.3
+    assert time.monotonic() - began >= 1
     assert member.heartbeat() == UNKNOWN_MEMBER
     peers = [peer(node) for node in NODES]
     assert len(listed(peers, name, states=["EMPTY"], types=["Classic"])) == 1

@@ -202,8 +202,8 @@ def test_without_a_quorum_nothing_has_a_lag_of_0(cluster, api, client, name):
         wait_until(lambda: api.get(f"{TOPICS}/{name}")["unavailable_partitions"] == 3,
                    what="the leaders to step down")
         assert fields([api.get(f"{TOPICS}/{name}")], "records", "bytes") == [(None, None)]
-        groups = api.ask("GET", GROUPS)
-        assert groups.body == [] and "groups may be missing" in groups.warnings[0]
+        wait_until(lambda: api.get(GROUPS) == [], what="the coordinators to step down")
+        assert "groups may be missing" in api.ask("GET", GROUPS).warnings[0]
         assert not api.get("warren/kafka")["all_groups_available"]
         assert "groups may be missing" in subprocess.run(
             [CTL, "--node", cluster.http_address(1), "list_stream_consumer_groups"],

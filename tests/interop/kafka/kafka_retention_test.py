@@ -12,7 +12,7 @@ from warren_cluster import wait_until
 
 def fill(producer, topic, count):
     """Writes one batch."""
-    client = producer({"linger.ms": 1000})
+    client = producer({"linger.ms": 60_000})
     client.list_topics(topic, timeout=timing.HANG_S)
     for number in range(count):
         client.produce(topic, b"%d" % number, b"key", partition=0)

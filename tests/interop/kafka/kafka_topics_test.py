@@ -38,14 +38,6 @@ EVERYTHING = {"configure": ".*", "write": ".*", "read": ".*"}
 STREAM = {"x-queue-type": "stream"}
 
 
-@pytest.fixture(scope="module", autouse=True)
-def all_nodes_are_listed(cluster):
-    """An earlier module may have restarted one."""
-    for node in NODES:
-        with KafkaPeer(cluster.kafka_address(node)) as client:
-            wait_until(lambda c=client: len(c.call(METADATA, 12, topics=[]).brokers) == 3)
-
-
 def result_of(futures):
     (future,) = futures.values()
     return future.result(timing.HANG_S)

@@ -8,17 +8,24 @@ from typing import Any
 import pytest
 from stream_cluster import StreamCluster
 from stream_peer import Code, StreamPeer
+from warren_cluster import IMPATIENT
 
 
 @pytest.fixture(scope="session")
 def cluster() -> Iterator[StreamCluster]:
-    cluster = StreamCluster(nodes=3)
+    cluster = StreamCluster(nodes=3, settings=[IMPATIENT])
     try:
         cluster.start()
         cluster.wait_for_leaders(1)
         yield cluster
     finally:
         cluster.destroy()
+
+
+@pytest.fixture(autouse=True)
+def _recovered_cluster(cluster: StreamCluster) -> None:
+    """An earlier test may have killed a node."""
+    cluster.wait_for_preferred_leaders()
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ NODES = (1, 2, 3)
 
 def await_equal(read, wanted):
     with contextlib.suppress(AssertionError):
-        wait_until(lambda: read() == wanted, 20)
+        wait_until(lambda: read() == wanted)
     assert read() == wanted
 
 

@@ -29,7 +29,7 @@ def test_each_kind_of_start(peer, stream):
     writer.publish([b"0", b"1"])
     assert reader.subscribe(stream, "first", credit=1, subscription=9) == Code.OK
     first_time = reader.chunk().timestamp
-    wait_until(lambda: time.time() * 1000 > first_time + 1)
+    time.sleep(0.003)  # the next chunk needs a later time, whatever the group's clock shows
     writer.publish([b"2", b"3", b"4"])
     starts = [("first", 0, 0), ("last", 2, 2), ("next", 5, 5), (3, 3, 2), (999, 5, 5),
               (Timestamp(-1), 0, 0), (Timestamp(first_time + 1), 2, 2), (Timestamp(2**60), 5, 5)]
