@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "broker/base/ids.h"
 #include "broker/federation/upstream.h"
@@ -41,5 +42,8 @@ struct LinkSpec {
 
   bool operator==(const LinkSpec&) const = default;
 };
+
+// What the keys of all links of one downstream exchange or queue begin with.
+std::string key_prefix(std::string_view vhost, LinkKind kind, std::string_view name);
 
 }  // namespace warren::federation

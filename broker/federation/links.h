@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/catalog/snapshot.h"
@@ -31,7 +32,8 @@ class LinkTable {
   const Links& links() const { return links_; }
 
  private:
-  std::vector<std::string> rebuild(const catalog::Snapshot& catalog);
+  // Replaces the links whose keys begin with `prefix`, and appends the keys that differ.
+  void replace(std::string_view prefix, Links links, std::vector<std::string>& changed);
 
   std::shared_ptr<const catalog::Snapshot> catalog_;
   std::shared_ptr<const LinkRules> rules_;

@@ -16,8 +16,8 @@ namespace warren::federation {
 inline constexpr const char* upstream_component = "federation-upstream";
 inline constexpr const char* upstream_set_component = "federation-upstream-set";
 
-// The key of an upstream that keeps its links from connecting. Its value is true for all links, or
-// a list of link ids. Storing the upstream without the key resumes them.
+// The key of an upstream that keeps its links from connecting. Its value is true for all links;
+// pause.h has the other forms. Storing the upstream without the key resumes them.
 inline constexpr const char* paused_key = "paused";
 // The node adds this key when an administrator stores an upstream that has a URI without a host.
 // Listings and exports omit it, and a client cannot set it.

@@ -7,6 +7,7 @@
 #include "broker/base/counted_nacks.h"
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/delay_levels.h"
+#include "broker/catalog/policy/federation_settings.h"
 #include "broker/catalog/policy/policy_settings.h"
 
 namespace warren::catalog {
@@ -110,6 +111,7 @@ Result<void> check_policy_definition(const PutPolicy& policy, bool newer) {
       return fail(ReplyCode::precondition_failed,
                   fmt::format("invalid value of '{}': {}", argument.name, *fault));
   }
+  if (auto valid = check_federation_settings(policy.definition); !valid) return valid;
   return check_delayed_retry(policy.definition);
 }
 

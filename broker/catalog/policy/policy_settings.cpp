@@ -7,6 +7,7 @@
 #include "broker/base/counted_nacks.h"
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/policy/federation_settings.h"
 
 namespace warren::catalog {
 
@@ -30,6 +31,9 @@ constexpr std::array settings{
     // It fits every type, so adding it to a policy does not change which queues that applies to.
     PolicySetting{counts_nacks_key, false, true, 0, PolicyRule::common, true},
     PolicySetting{"expires", true, true, stream},
+    PolicySetting{upstream_setting, false, false, 0, PolicyRule::common, true},
+    PolicySetting{upstream_pattern_setting, false, false, 0, PolicyRule::common, true},
+    PolicySetting{upstream_set_setting, false, false, 0, PolicyRule::common, true},
     PolicySetting{"initial-cluster-size", false, false, classic | quorum},
     PolicySetting{"max-age", false, false, classic | quorum},
     PolicySetting{"max-in-memory-bytes", true, true, classic | stream},
@@ -65,11 +69,14 @@ bool has_newer_setting(const Arguments& definition) {
 }
 
 Result<void> check_policy_level(const Arguments& definition, Level level) {
-  if (level >= counted_nacks_level || find_argument(definition, counts_nacks_key) == nullptr)
-    return {};
-  return fail(ReplyCode::precondition_failed,
-              "'delivery-limit-counts-nacks' needs feature level 4: upgrade all nodes, and run "
-              "'warrenctl enable_feature_flag all'");
+  for (const Argument& setting : definition)
+    if ((level < counted_nacks_level && setting.name == counts_nacks_key) ||
+        (level < federation_level && is_federation_setting(setting.name)))
+      return fail(ReplyCode::precondition_failed,
+                  "'" + setting.name +
+                      "' needs feature level 4: upgrade all nodes, and run 'warrenctl "
+                      "enable_feature_flag all'");
+  return {};
 }
 
 Command command_of(PutPolicy policy) {

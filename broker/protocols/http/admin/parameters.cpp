@@ -13,9 +13,10 @@
 #include <variant>
 
 #include "broker/base/secrets.h"
+#include "broker/catalog/level_4_features.h"
+#include "broker/federation/upstream.h"
 #include "broker/json/fields.h"
 #include "broker/json/secrets.h"
-#include "broker/protocols/http/admin/federation_parameters.h"
 #include "broker/protocols/http/admin/limits.h"
 #include "broker/protocols/http/admin/policies.h"
 #include "broker/protocols/http/body.h"
@@ -91,6 +92,32 @@ std::optional<Response> refuse_shovel(Context& context, const Request& request,
         "a shovel with AMQP 1.0 needs feature level 3: upgrade all nodes, and run 'warrenctl "
         "enable_feature_flag all'");
   return std::nullopt;
+}
+
+// A URI without a host acts with the node's own permissions, as a shovel's does. The stored value
+// records that an administrator gave it, because earlier releases let any policymaker store one.
+awaitable<Response> put_upstream(Context& context, Request request, json::value given) {
+  const auto catalog = context.catalog();
+  const bool federates = catalog && catalog->allows(catalog::federation_level);
+  const bool is_local = federation::has_local_uri(given);
+  if (is_local && !request.is_administrator())
+    co_return not_authorised("Not administrator user: a URI without a host needs one");
+  json::value value = federation::portable(given);
+  if (federation::has_paused_links(given)) {
+    if (!federates) co_return bad_request(fmt::format("it cannot be paused: {}", needs_level));
+    value.get_object()[federation::paused_key] = given.at(federation::paused_key);
+  }
+  if (is_local && federates) value.get_object()[federation::local_access_key] = true;
+  const std::string name = request.at("name");
+  const Response stored =
+      co_await store_parameter(context, request,
+                               catalog::PutParameter{request.at("vhost"), request.at("component"),
+                                                     name, json::serialize(value)});
+  if (!federates)
+    co_return with_warning(
+        stored, fmt::format("upstream '{}' is stored but has no effect: {}", name, needs_level));
+  const std::string error = federation::read_upstream(name, value).error;
+  co_return error.empty() ? stored : with_warning(stored, error);
 }
 
 // True if the value was copied from a listing that hides secrets: it has the mask, and only in
@@ -185,15 +212,17 @@ awaitable<Response> put_parameter(Context& context, Request request) {
     if (!value->is_object()) co_return bad_request("the value of limits must be an object");
     co_return co_await set_limits(context, std::move(request), value->get_object());
   }
-  if (const auto fault = federation_fault(component, *value))
+  if (const auto fault = federation::validation_error(component, *value))
     co_return bad_request("Validation failed\n\n" + *fault + "\n");
+  if (component == federation::upstream_component)
+    co_return co_await put_upstream(context, std::move(request), *value);
   const bool is_shovel = component == "shovel";
   if (auto refused = is_shovel ? refuse_shovel(context, request, *value) : std::nullopt)
     co_return *refused;
   const Response kept = co_await store_parameter(
       context, request,
       catalog::PutParameter{request.at("vhost"), component, name, json::serialize(*value)});
-  if (is_shovel) co_return kept;
+  if (is_shovel || component == federation::upstream_set_component) co_return kept;
   co_return with_warning(
       kept,
       fmt::format(

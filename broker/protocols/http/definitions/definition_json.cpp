@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "broker/federation/upstream.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/policies.h"
 #include "broker/protocols/http/body.h"
@@ -22,7 +23,10 @@ json::object parameter_json(std::string_view vhost, std::string_view component,
 }
 
 json::value parameter_value(const catalog::ParameterInfo& parameter) {
-  return parse_json(parameter.value).value_or(nullptr);
+  json::value value = parse_json(parameter.value).value_or(nullptr);
+  if (parameter.component == federation::upstream_component && value.is_object())
+    value.get_object().erase(federation::local_access_key);
+  return value;
 }
 
 }  // namespace

@@ -22,6 +22,7 @@
 #include "broker/catalog/snapshot.h"
 #include "broker/catalog/system_exchanges.h"
 #include "broker/config/settings.h"
+#include "broker/federation/upstream.h"
 #include "broker/json/amqp_table.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/policies.h"
@@ -243,6 +244,9 @@ class Export {
     for (json::value& row : parameters_json(catalog_)) {
       const std::string vhost = json_util::text_at(row.get_object(), "vhost");
       row.get_object().erase("vhost");
+      // RabbitMQ refuses a file whose upstream has an unknown key.
+      if (json_util::text_at(row, "component") == federation::upstream_component)
+        row.at("value") = federation::portable(row.at("value"));
       if (Row shown = in_vhost(vhost, std::move(row.get_object())))
         rows.push_back(*std::move(shown));
     }
