@@ -86,7 +86,7 @@ class Reader(KafkaClient):
                           what="an answer of every group")
 
     def stall(self, topic, offsets):
-        """Fetches from each offset of partition 0, and reads nothing. The node may disconnect it."""
+        """Fetches from each offset of partition 0, and reads nothing. It may get disconnected."""
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         with contextlib.suppress(Closed):
             for offset in offsets:
