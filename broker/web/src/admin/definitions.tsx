@@ -66,7 +66,8 @@ export function DefinitionsPage() {
             onSubmit={withValues((form) => exportDefinitions(form).catch(notifyFailure))}
           >
             <p class="muted">
-              Keep the file safe: it can contain password hashes and the passwords of shovels.
+              Keep the file safe: it can contain password hashes and the passwords of shovels and
+              upstreams.
             </p>
             <ScopeField />
             <div>

@@ -146,7 +146,7 @@ function Actions({ vhost }: { vhost: Vhost }) {
         >
           This permanently deletes <Name>{vhost.name}</Name> with{" "}
           {counted(vhost.messages, "message")} and all its queues, exchanges, bindings, policies,
-          shovels and permissions. Its connections are closed.
+          shovels, upstreams and permissions. Its connections are closed.
         </ConfirmButton>
       )}
     </>

@@ -9,6 +9,7 @@ const shapes = {
   exchange: "M2 10h16M6 10c4 0 3-6 8-6h4M6 10c4 0 3 6 8 6h4",
   route: "M17 3 3 9l6 2 2 6z",
   shovel: "M8 4H3v12h5M7 10h11M14 6l4 4-4 4",
+  federation: "M10 2a8 8 0 1 0 0 16 8 8 0 0 0 0-16M2 10h16M10 2q-6 8 0 16M10 2q6 8 0 16",
   connection: "M7 2v4M13 2v4M5 6h10v3a5 5 0 0 1-10 0zM10 14v4",
   channel: "M3 7h14l-3-3M17 13H3l3 3",
   consumer: "M10 3v9M6 8l4 4 4-4M3 13v4h14v-4",

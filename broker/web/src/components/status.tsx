@@ -22,7 +22,9 @@ export function Badges({ labels }: { labels: (string | false | undefined)[] }) {
 function toneOf(state: string): Tone {
   if (["running", "idle", "up", "single_active", "enabled", "permitted"].includes(state))
     return "good";
-  return ["down", "minority", "blocked", "terminated"].includes(state) ? "critical" : "warning";
+  return ["down", "minority", "blocked", "terminated", "error"].includes(state)
+    ? "critical"
+    : "warning";
 }
 
 export function State({ state }: { state: string }) {

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { useLive } from "../api/hooks";
 import { outage } from "../api/updates";
-import { encoded } from "../browser/location";
+import { encoded, withQuery } from "../browser/location";
 import { Button } from "../components/Button";
 import { Notice, Pending } from "../components/status";
 import { isMonitor } from "../session/access";
@@ -9,6 +9,7 @@ import { printable } from "../text/untrusted";
 
 interface Problem {
   severity: "critical" | "warning";
+  kind: string;
   summary: string;
   action: string;
   help: string;
@@ -32,13 +33,16 @@ export function ProblemCount() {
   );
 }
 
-function ProblemNotice({ severity, summary, action, help, node, vhost, queue }: Problem) {
+function ProblemNotice({ severity, kind, summary, action, help, node, vhost, queue }: Problem) {
   return (
     <Notice tone={severity}>
       <strong>{printable(summary)}</strong>
       <p>
         {printable(action)}{" "}
         {vhost && queue && <a href={encoded`#/queues/${vhost}/${queue}`}>Open the queue</a>}{" "}
+        {kind.startsWith("federation_") && (
+          <a href={withQuery("#/federation", { vhost })}>Open the links</a>
+        )}{" "}
         {node && isMonitor() && <a href={encoded`#/nodes/${node}`}>Open the node</a>}{" "}
         <a href={help} target="_blank" rel="noopener">
           Troubleshooting

@@ -41,6 +41,9 @@ export const userPolicies: PolicyKind = {
     maxAgeKey,
     ["consumer-timeout", "Number", "Milliseconds"],
     ["alternate-exchange", "String"],
+    ["federation-upstream", "String", "The name of one upstream"],
+    ["federation-upstream-set", "String", "all, or the name of a set"],
+    ["federation-upstream-pattern", "String", "A regular expression for upstreams"],
   ],
   mayChange: mayMakePolicy,
 };

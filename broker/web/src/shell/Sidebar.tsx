@@ -26,6 +26,7 @@ const groups: Record<string, Item[]> = {
     ["Exchanges", "/exchanges", "exchange"],
     ["Routing tester", "/routing", "route"],
     ["Shovels", "/shovels", "shovel"],
+    ["Federation", "/federation", "federation"],
   ],
   Clients: [
     ["Connections", "/connections", "connection"],
@@ -49,6 +50,7 @@ const parents: Record<string, string> = {
   "/nodes": "/cluster",
   "/cluster-name": "/cluster",
   "/dynamic-shovels": "/shovels",
+  "/federation-upstreams": "/federation",
   "/operator-policies": "/policies",
   "/deprecated-features": "/feature-flags",
 };

@@ -15,6 +15,7 @@ import { Page } from "../components/Page";
 import { ExchangePage } from "../exchanges/ExchangePage";
 import { ExchangesPage } from "../exchanges/ExchangesPage";
 import { RoutingPage } from "../exchanges/RoutingPage";
+import { FederationPage } from "../federation/FederationPage";
 import { GroupPage, GroupsPage } from "../kafka/groups";
 import { TopicPage, TopicsPage } from "../kafka/topics";
 import { RetainedMessagePage, RetainedMessagesPage } from "../mqtt/retained";
@@ -34,7 +35,7 @@ type Route = [
   allowed?: (...names: string[]) => boolean,
 ];
 
-const maySeeShovels = () => isMonitor() || isPolicymaker();
+const isMonitorOrPolicymaker = () => isMonitor() || isPolicymaker();
 
 const routes: Route[] = [
   ["/", () => <OverviewPage />],
@@ -50,12 +51,13 @@ const routes: Route[] = [
   ["/exchanges", () => <ExchangesPage />],
   ["/exchanges/*/*", (vhost, name) => <ExchangePage vhost={vhost} name={name} />],
   ["/routing", () => <RoutingPage />, () => usableVhosts().length > 0],
-  ["/shovels", () => <ShovelsPage />, maySeeShovels],
+  ["/shovels", () => <ShovelsPage />, isMonitorOrPolicymaker],
   [
     "/dynamic-shovels/*/*",
     (vhost, name) => <ShovelPage vhost={vhost} name={name} />,
     isPolicymaker,
   ],
+  ["/federation", () => <FederationPage />, isMonitorOrPolicymaker],
   ["/connections", () => <ConnectionsPage />],
   ["/connections/*", (name) => <ConnectionPage name={name} />],
   ["/channels", () => <ChannelsPage />],
@@ -89,7 +91,9 @@ const routes: Route[] = [
   ["/definitions", () => <DefinitionsPage />, isAdministrator],
   // RabbitMQ has separate pages for these.
   ["/cluster-name", () => <ClusterPage />, isMonitor],
-  ["/dynamic-shovels", () => <ShovelsPage />, maySeeShovels],
+  ["/dynamic-shovels", () => <ShovelsPage />, isMonitorOrPolicymaker],
+  ["/federation-upstreams", () => <FederationPage />, isMonitorOrPolicymaker],
+  ["/federation-upstreams/*/*", () => <FederationPage />, isMonitorOrPolicymaker],
   ["/stream/connections", () => <ConnectionsPage />],
   ["/stream/connections/*/*", (_, name) => <ConnectionPage name={name} />],
   ["/stream/super-streams", () => <StreamsPage />],

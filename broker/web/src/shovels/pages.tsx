@@ -13,7 +13,8 @@ import { type Column, numberColumn, stateColumn, vhostColumn } from "../lists/co
 import { List } from "../lists/List";
 import { scoped, VhostFilter } from "../lists/VhostFilter";
 import { isAdministrator, isMonitor, mayMakePolicy } from "../session/access";
-import { asText, Name } from "../text/untrusted";
+import { withoutPasswords } from "../text/secrets";
+import { Name } from "../text/untrusted";
 import { AddShovelDialog, type ShovelDefinition, UpdateShovelDialog } from "./ShovelDialog";
 
 interface ShovelStatus
@@ -112,12 +113,9 @@ export function ShovelsPage() {
   );
 }
 
-function withoutPasswords(definition: FieldTable): FieldTable {
-  const hide = (value: unknown) =>
-    asText(value)
-      .replace(/(\/\/[^:/@"]*):[^"]*@/g, "$1:[redacted]@")
-      .replace(/(password=)[^&"]*/g, "$1[redacted]");
-  return Object.fromEntries(Object.entries(definition).map(([key, value]) => [key, hide(value)]));
+function shownDefinition(definition: FieldTable): FieldTable {
+  const entries = Object.entries(definition);
+  return Object.fromEntries(entries.map(([key, value]) => [key, withoutPasswords(value)]));
 }
 
 function StatusCard({ vhost, name }: InVhost) {
@@ -184,7 +182,7 @@ export function ShovelPage(id: InVhost) {
         <div class="columns">
           {isMonitor() && <StatusCard {...id} />}
           <Card title="Definition">
-            <Fields table={withoutPasswords(value)} />
+            <Fields table={shownDefinition(value)} />
           </Card>
         </div>
       )}
