@@ -42,6 +42,7 @@ std::span<const Subject> subjects() {
       {"Users and permissions", user_commands(), {ctl}},
       {"Virtual hosts", vhost_commands(), {ctl}},
       {"Policies and parameters", policy_commands(), {ctl}},
+      {"Federation", federation_commands(), {ctl}},
       {"Queues", queue_commands(), {ctl, queues}},
       {"Messages", message_commands(), {}},
       {"Streams", stream_commands(), {ctl, streams}},

@@ -106,6 +106,7 @@ constexpr OptionHelp option_helps[] = {
     {"--online", "List only queues whose leader is available", "list_queues"},
     {"--online", "List only sessions with a connection", "list_mqtt_sessions"},
     {"--online", "Fail if the node is unreachable"},
+    {"--only-down", "List only links that are neither running nor starting"},
     {"--opt-in", only_for_compatibility},
     {"--partition", "Only this partition of the topic (default: all)"},
     {"--partitions", "The number of partitions (default: 3)"},

@@ -224,7 +224,7 @@ constexpr Rule keys[] = {
 
     // Features that Warren does not have.
     ignored("amqp1_0.*", amqp10_built_in),
-    ignored("federation.*", no_federation),
+    ignored("federation.*", "a federation link is configured only by its upstream and its policy"),
     ignored("shovel.{local.max_credit,operating_mode,topology.predeclared}",
             "a shovel is configured only by its own definition"),
     ignored("tracing.{dir,username,password}", "Warren has no tracing plugin"),

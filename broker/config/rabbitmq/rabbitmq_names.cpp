@@ -99,6 +99,9 @@ constexpr Rule plugins[] = {
             "rabbitmq_{consistent_hash,random,recent_history,delayed_message}_exchange amqp_client "
             "rabbitmq_amqp1_0",
             "it is built in"),
+    applied("rabbitmq_federation{,_common,_management,_prometheus} "
+            "rabbitmq_{exchange,queue}_federation",
+            "it is built in"),
     applied("rabbitmq_auth_backend_{cache,http,ldap,oauth2} oauth2_client",
             "it is built in, and used if auth_backends names it"),
     applied("rabbitmq_auth_mechanism_ssl",
@@ -109,7 +112,6 @@ constexpr Rule plugins[] = {
     ignored("rabbitmq_stream{,_management,_common}",
             "this list does not open the stream protocol's port. Set stream.enabled = true, or run "
             "'warrenctl enable rabbitmq_stream'"),
-    ignored("rabbitmq_*federation*", no_federation),
     ignored("*", "Warren does not load plugins, and has no built-in replacement for this one"),
 };
 

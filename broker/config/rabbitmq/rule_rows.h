@@ -34,8 +34,6 @@ constexpr Text no_discovery =
     "this setting";
 constexpr Text amqp10_built_in =
     "AMQP 1.0 is built in, and uses default_vhost and anonymous_login_user";
-constexpr Text no_federation =
-    "Warren does not support federation: use a shovel to move messages between brokers";
 constexpr Text of_erlang = "it tunes the Erlang VM, which Warren does not use";
 
 }  // namespace warren::config::rule_rows

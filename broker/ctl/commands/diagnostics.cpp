@@ -209,13 +209,14 @@ int report_all(const Options& options) {
   if (!vhosts) return vhosts.error();
   say(options, fmt::format("Reporting server status of node {} ...", node_name(options)));
   int worst = exit_ok;
-  for (const char* command : {"status", "cluster_status", "environment", "list_groups",
-                              "list_connections", "list_channels", "list_global_parameters"})
+  for (const char* command :
+       {"status", "cluster_status", "environment", "list_groups", "list_connections",
+        "list_channels", "list_global_parameters", "federation_status"})
     worst = std::max(worst, report_part(options, command));
   Options in_vhost = options;
   for (const json::value& vhost : items_of(*vhosts)) {
     in_vhost.vhost = display_text(vhost, "name");
-    // Runtime parameters are left out, because those of shovels contain passwords.
+    // Runtime parameters are left out, because shovels and upstreams contain passwords.
     for (const char* command : {"list_queues", "list_exchanges", "list_bindings", "list_consumers",
                                 "list_permissions", "list_policies"})
       worst = std::max(worst, report_part(in_vhost, command));
@@ -232,7 +233,7 @@ constexpr Command diagnostics_table[] = {
      "[--ignore CHECKS]", 0, 0, diagnose},
     {"report",
      Help("Prints the status, the settings and the main listings together", "",
-          "Runtime parameters are omitted, because those of shovels contain passwords."),
+          "Runtime parameters are omitted, because shovels and upstreams contain passwords."),
      "", 0, 0, report_all},
     {"environment", Help("Shows the settings that the node started with, without secrets"), "", 0,
      0, print_environment},

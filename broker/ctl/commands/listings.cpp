@@ -391,6 +391,46 @@ Listing shovel_status() {
            {"remaining_unacked"}}};
 }
 
+Listing federation_status() {
+  return {"federation_status",
+          {"Lists the federation links of the whole cluster", "--only-down name upstream error",
+           "The column 'backlog' counts the messages that wait upstream, and 'rate' those that "
+           "the link transfers per second."},
+          "Listing federation links ...",
+          "/api/federation-links",
+          {"id", "vhost", "type", "exchange", "queue", "upstream", "upstream_exchange",
+           "upstream_queue", "uri", "status", "paused", "backlog", "rate", "node",
+           "local_connection", "last_changed", "error"},
+          {{"id"},
+           {"vhost"},
+           {"type"},
+           {"name"},
+           {"exchange"},
+           {"queue"},
+           {"policy"},
+           {"upstream"},
+           {"upstream_exchange"},
+           {"upstream_queue"},
+           {"consumer_tag"},
+           {"uri"},
+           {"status"},
+           {"paused"},
+           {"backlog"},
+           {"rate"},
+           {"messages"},
+           {"node"},
+           {"local_connection"},
+           {"last_changed", "timestamp"},
+           {"error"},
+           {"last_error"}},
+          "[--only-down] [COLUMN...]",
+          [](const Options& options, Listing& listing) {
+            if (!options.has("--only-down")) return;
+            listing.heading = "Listing federation links which are down ...";
+            listing.path = "/api/federation-links/state/down";
+          }};
+}
+
 Listing list_feature_flags() {
   return {
       "list_feature_flags",
@@ -464,6 +504,7 @@ std::vector<Listing> make_listings() {
       list_deprecated_features(),
       list_node_auth_attempt_stats(),
       shovel_status(),
+      federation_status(),
       list_policies("list_policies", {"Lists the policies of a virtual host", "-p shop"},
                     "Listing policies for vhost \"{vhost}\" ...", "/api/policies/{vhost}"),
       list_policies("list_operator_policies",

@@ -44,7 +44,6 @@ constexpr char no_erlang[] = "Warren does not use Erlang";
 constexpr char no_cookie[] = "Nodes authenticate with cluster.secret, not with a cookie";
 constexpr char no_cipher[] = "Settings cannot be encrypted: keep secrets in separate files";
 constexpr char by_force[] = "Start the missing nodes, or use force_recovery if they are lost";
-constexpr char no_federation[] = "Federation is not supported: use a shovel";
 constexpr char no_sources[] =
     "Logins are not counted by source address: the log shows failed logins";
 
@@ -96,8 +95,6 @@ constexpr Command absent_ones[] = {
     absent("tls_versions", "The available versions are always tlsv1.3 and tlsv1.2"),
     absent("add_signing_key", "Set auth_oauth2.signing_keys or auth_oauth2.issuer instead"),
     absent("add_uaa_key", "Set auth_oauth2.signing_keys or auth_oauth2.issuer instead"),
-    absent("federation_status", no_federation),
-    absent("restart_federation_link", no_federation),
     absent("command_line_arguments", "Run 'warrenctl environment' to see the node's settings"),
     absent("schema_info", "There are no schema tables: use export_definitions"),
     absent("resolver_info", "The node uses the system's resolver: test it with resolve_hostname"),
