@@ -262,6 +262,7 @@ std::vector<Problem> find_problems(const Observations& observed) {
                         notice.remedy + ".", notice.node});
   add_host_problems(observed, problems);
   add_load_problems(observed, problems);
+  add_link_problems(observed.links, problems);
   add_control_problems(observed, problems);
   add_client_problems(observed, problems);
   add_age_problems(observed.survey, problems);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/inspect/cluster_rows.h"
+#include "broker/inspect/link_problems.h"
 #include "broker/inspect/listings.h"
 #include "broker/inspect/survey.h"
 #include "broker/metrics/vhost_storage.h"
@@ -58,6 +59,7 @@ struct Observations {
   MissingPods missing_pods;
   std::vector<PausedQueue> paused;
   std::vector<metrics::VhostStorage> storage;
+  LinkFindings links;
 };
 
 // Critical problems come first.

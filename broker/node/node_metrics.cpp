@@ -8,6 +8,7 @@
 
 #include "broker/inspect/node/ages/age_queries.h"
 #include "broker/node/metrics/age_readings.h"
+#include "broker/node/metrics/link_readings.h"
 #include "broker/node/metrics/scrape_login.h"
 #include "broker/node/metrics/stream_readings.h"
 #include "broker/node/metrics/topic_readings.h"
@@ -326,6 +327,8 @@ void NodeMetrics::read(const prometheus::Scrape& scrape, std::function<void(Read
   Readings readings;
   if (auto catalog = parts_.node_status.catalog()) readings.catalog = std::move(catalog);
   read_node(readings);
+  if (scrape.wants_totals())
+    done = adding_link_readings(parts_.settings, parts_.inspector, std::move(done));
   if (contexts_ != nullptr)
     done = adding_topic_readings(
         scrape, {parts_.settings, contexts_->all().front(), parts_.inspector, parts_.worker},

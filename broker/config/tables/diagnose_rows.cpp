@@ -27,8 +27,8 @@ Rows diagnose_rows() {
        "reported as old. 0 disables the report",
        0, year_ms},
       {"warren.diagnose.consumer_lag", Unit::none, &S::consumer_lag_records,
-       "By how many records a consumer of a stream must lag to be reported as behind. 0 disables "
-       "the report"},
+       "By how many records a consumer of a stream, or a federation link, must lag to be reported "
+       "as behind. 0 disables the report"},
       {"warren.diagnose.ignored_queues", Unit::text, Assign(assign_ignored_queues),
        "A regular expression for the names of queues whose stuck consumers, old backlogs and "
        "consumer lag are not reported"},

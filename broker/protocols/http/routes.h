@@ -78,10 +78,11 @@ std::span<const Route> policy_preview_routes();
 std::span<const Route> parameter_routes();
 std::span<const Route> global_parameter_routes();
 std::span<const Route> shovel_routes();
+std::span<const Route> federation_link_routes();
+std::span<const Route> federation_pause_routes();
 std::span<const Route> event_exchange_routes();
 std::span<const Route> feature_flag_routes();
 std::span<const Route> deprecated_feature_routes();
-std::span<const Route> unsupported_feature_routes();
 
 // controls/
 std::span<const Route> queue_pause_routes();

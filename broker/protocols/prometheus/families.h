@@ -21,6 +21,7 @@ void add_topic_families(Page& page, const Readings& readings);
 void add_cleaner_families(Page& page, const Readings& readings);
 void add_retained_families(Page& page, const Readings& readings);
 void add_control_families(Page& page, const Readings& readings);
+void add_federation_families(Page& page, const Readings& readings);
 void add_client_families(Page& page, const Readings& readings);
 void add_replication_families(Page& page, const Readings& readings);
 
@@ -35,6 +36,7 @@ inline void add_families(Page& page, const Readings& readings) {
   add_cleaner_families(page, readings);
   add_retained_families(page, readings);
   add_control_families(page, readings);
+  add_federation_families(page, readings);
 }
 
 }  // namespace warren::prometheus

@@ -10,6 +10,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/catalog/snapshot.h"
+#include "broker/inspect/link_problems.h"
 #include "broker/inspect/listings.h"
 #include "broker/inspect/log/log_state.h"
 #include "broker/metrics/cleaner_meter.h"
@@ -158,6 +159,14 @@ struct TopicReadings {
   std::vector<TopicGroup> rebalancing;
 };
 
+// Of the links that this node owns.
+struct FederationReadings {
+  std::map<std::string, std::uint64_t> links_by_status{
+      {"blocked", 0}, {"error", 0}, {"paused", 0}, {"running", 0}, {"starting", 0}};
+  std::uint64_t backlog = 0;
+  inspect::LinkFindings findings;
+};
+
 struct Readings {
   // Rows point into it. Empty while the node has no cluster.
   std::shared_ptr<const catalog::Snapshot> catalog = std::make_shared<catalog::Snapshot>();
@@ -172,6 +181,7 @@ struct Readings {
   ClientReadings clients;
   StreamReadings streams;
   TopicReadings topics;
+  FederationReadings federation;
   metrics::CleanerReading cleaner;
   std::vector<RetainedReading> retained;
   std::vector<metrics::VhostStorage> storage;  // of the whole cluster

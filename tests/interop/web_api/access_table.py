@@ -53,6 +53,7 @@ LISTS = {
 
     Rule(MONITORS, MONITORS): """
     GET nodes nodes/:name nodes/:name/memory nodes/:name/memory/relative shovels shovels/:vhost
+    GET federation-links/state/down federation-links/:vhost/state/down
     GET auth/attempts/:node auth/attempts/:node/source
     GET warren/status warren/node warren/members warren/groups warren/elections
     GET warren/copies warren/message-sizes""",
@@ -107,7 +108,9 @@ LISTS = {
     PUT parameters/:component/:vhost/:name policies/:vhost/:name
     DELETE parameters/:component/:vhost/:name policies/:vhost/:name shovels/vhost/:vhost/:name
     POST warren/policies/:vhost/:name/preview warren/policies/:vhost/:name/preview-deletion
-    DELETE shovels/vhost/:vhost/:name/restart"""}
+    DELETE shovels/vhost/:vhost/:name/restart federation-links/vhost/:vhost/:id/:node/restart
+    PUT warren/federation-upstreams/:vhost/:name/pause
+    DELETE warren/federation-upstreams/:vhost/:name/pause"""}
 
 
 def routes_in(text: str) -> set[tuple[str, str]]:

@@ -12,7 +12,9 @@
 #include "broker/config/settings.h"
 #include "broker/config/values.h"
 #include "broker/json/fields.h"
+#include "broker/protocols/http/admin/federation_links.h"
 #include "broker/protocols/http/awaitables.h"
+#include "broker/protocols/http/cluster/node_control.h"
 #include "broker/protocols/http/cluster/topic_problems.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/router.h"
@@ -94,6 +96,9 @@ awaitable<inspect::Observations> observe(Context& context, const Request& reques
     if (const std::string reason = json_util::text_at(row, "reason"); !reason.empty())
       observed.shovels.push_back(
           {json_util::text_at(row, "vhost"), json_util::text_at(row, "name"), reason});
+  const auto links = co_await visible_links(context, request);
+  observed.links =
+      inspect::examine_links(links, runtime::wall_ms_now(), context.settings.consumer_lag_records);
   co_return observed;
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "broker/protocols/http/admin/federation_links.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/definitions/json_scan.h"
 #include "broker/protocols/http/listing.h"
@@ -62,6 +63,8 @@ std::size_t memory_for_rows(Context& context, const Request& request) {
     return request.part.contains("queue") || request.at("kind") == "q" ? 0
                                                                        : (queues + bindings) * 512;
   if (path[0] == "exchanges") return catalog->exchange_count() * 1024;
+  if (path[0] == "federation-links" && has_upstreams(*catalog))
+    return (queues + catalog->exchange_count()) * 1024;
   if (path[0] == "queues" && path.size() <= 2) return memory_for_queues(request, queues);
   if (path[0] == "queues" && path.size() == 4 && path[3] == "messages") return 8u << 20;
   if (path[0] == "warren" && path.size() > 2 && (path[2] == "topics" || path[2] == "groups"))

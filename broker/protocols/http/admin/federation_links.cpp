@@ -1,0 +1,131 @@
+#include "broker/protocols/http/admin/federation_links.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <boost/json/object.hpp>
+#include <cmath>
+#include <ctime>
+#include <memory>
+#include <span>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "broker/federation/upstream.h"
+#include "broker/protocols/http/awaitables.h"
+#include "broker/protocols/http/listing.h"
+#include "broker/protocols/http/routes.h"
+#include "broker/protocols/http/visibility.h"
+#include "broker/protocols/http/warning.h"
+
+namespace warren::http {
+
+namespace {
+
+namespace json = boost::json;
+using boost::asio::awaitable;
+using inspect::FederationLink;
+
+constexpr std::size_t link_row_bytes = 1024;
+
+std::string link_timestamp(std::uint64_t wall_ms) {
+  if (wall_ms == 0) return {};
+  return fmt::format("{:%F %T}", fmt::gmtime(static_cast<std::time_t>(wall_ms / 1000)));
+}
+
+json::object link_row(const FederationLink& link) {
+  json::object row{{"node", link.node},
+                   {"vhost", link.vhost},
+                   {"type", link.type},
+                   {"name", link.name},
+                   {link.type, link.name},
+                   {"upstream", link.upstream},
+                   {"upstream_" + link.type, link.source},
+                   {"policy", link.policy},
+                   {"id", link.id},
+                   {"uri", link.uri},
+                   {"status", link.status},
+                   {"paused", link.status == "paused"},
+                   {"timestamp", link_timestamp(link.since_ms)},
+                   {"messages", link.messages},
+                   {"rate", std::round(static_cast<double>(link.messages_per_minute) / 6) / 10}};
+  if (link.type == "queue") row["consumer_tag"] = link.consumer_tag;
+  if (!link.reason.empty()) row["error"] = link.reason;
+  if (link.backlog) row["backlog"] = *link.backlog;
+  if (link.last_message_ms != 0) row["last_message_ms"] = link.last_message_ms;
+  if (!link.last_error.empty()) row["last_error"] = link.last_error;
+  if (link.last_error_ms != 0) row["last_error_ms"] = link.last_error_ms;
+  return row;
+}
+
+Response links_response(const Request& request, std::vector<FederationLink> links) {
+  std::ranges::sort(links, {}, [](const FederationLink& link) {
+    return std::tie(link.vhost, link.name, link.upstream, link.id);
+  });
+  const auto held = std::make_shared<const std::vector<FederationLink>>(std::move(links));
+  return rows_response(request,
+                       {held->size(), [held](std::size_t row) { return link_row((*held)[row]); },
+                        held->size() * link_row_bytes});
+}
+
+// Released versions answer every user, so one who may not see links gets an empty list.
+awaitable<Response> get_links(Context& context, Request request) {
+  Response response = links_response(request, co_await visible_links(context, request));
+  if (!request.is_monitor())
+    response.headers.emplace_back(warning_header,
+                                  "federation links are listed only for the tag 'monitoring'");
+  co_return response;
+}
+
+awaitable<Response> get_down_links(Context& context, Request request) {
+  if (!request.is_monitor()) co_return not_authorised("Not monitor user");
+  std::vector<FederationLink> links = co_await visible_links(context, request);
+  std::erase_if(links, [](const FederationLink& link) {
+    return link.status == "running" || link.status == "starting";
+  });
+  co_return links_response(request, std::move(links));
+}
+
+// The path's node is ignored, because the link may have moved since it was listed.
+awaitable<Response> restart_link(Context& context, Request request) {
+  const std::string vhost = request.at("vhost"), id = request.at("id");
+  const auto found = co_await await_value<std::vector<std::string>>(
+      [&](auto done) { context.inspector.restart_link(vhost, id, std::move(done)); });
+  co_return found.empty() ? not_found() : Response{204, nullptr};
+}
+
+}  // namespace
+
+bool has_upstreams(const catalog::Snapshot& catalog) {
+  return std::ranges::any_of(catalog.parameters().all(), [](const catalog::ParameterInfo* one) {
+    return one->component == federation::upstream_component;
+  });
+}
+
+awaitable<std::vector<FederationLink>> visible_links(Context& context, const Request& request) {
+  const auto catalog = context.catalog();
+  if (!request.is_monitor() || !catalog || !has_upstreams(*catalog))
+    co_return std::vector<FederationLink>();
+  auto links = co_await collect<FederationLink>(context.inspector, request.at("vhost"));
+  std::erase_if(links, [&](const FederationLink& link) {
+    return !may_look_into(*catalog, request, link.vhost);
+  });
+  co_return links;
+}
+
+std::span<const Route> federation_link_routes() {
+  static constexpr auto routes = std::to_array<Route>({
+      {"GET", "federation-links", get_links, Access::login},
+      {"GET", "federation-links/:vhost", get_links, Access::visible_vhost},
+      {"GET", "federation-links/state/down", get_down_links, Access::login},
+      {"GET", "federation-links/:vhost/state/down", get_down_links, Access::any_vhost},
+      {"DELETE", "federation-links/vhost/:vhost/:id/:node/restart", restart_link,
+       Access::policymaker},
+  });
+  return routes;
+}
+
+}  // namespace warren::http
