@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -55,10 +56,12 @@ class Channel final : public TransferEnd {
   // pipelines many requests in one round trip.
   template <typename Reply>
   asio::awaitable<Outcome<Reply>> receive();
-  // These two REQUIRE: open() has succeeded.
+  // These three REQUIRE: open() has succeeded.
   ChannelNumber number() const;
   // From connection.start, for example "cluster_name", "product" and "version".
   const amqp::FieldTable& server_properties() const;
+  // What the channels of this connection have found out about the broker.
+  std::map<std::string, bool, std::less<>>& connection_facts();
   // The reply code with which the broker has closed the connection, such as 403 or 503; or else 0.
   std::uint16_t connection_close_code() const;
   // The largest properties that fit into the broker's frames, in bytes.

@@ -66,6 +66,9 @@ struct TransferRequest {
   // Optional. Called when all messages up to this one are confirmed, before they are acknowledged.
   std::function<Outcome<>(const Message&)> save_position;
   std::function<void(std::uint64_t)> on_transferred;  // the number of newly transferred messages
+  // Optional. Gets the number of ready messages in the source queue, at the start and then every
+  // five seconds, also without a consumer. REQUIRES: an AMQP 0-9-1 source, and no limit.
+  std::function<void(std::uint64_t)> on_backlog;
   // Optional. Called with true when the destination has nacked messages, which then wait for a
   // retry. Called with false when it has accepted all that it had nacked or lost.
   std::function<void(bool)> on_full;
