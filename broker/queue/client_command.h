@@ -77,6 +77,7 @@ struct Publish {
   std::uint64_t upload_octets = 0;  // of the parts together: with any other number it is refused
   boost::container::small_vector<QueueId, 4> queues;
   bool persistent = false;               // delivery_mode 2
+  bool names_refusers = false;           // level 4: see refusal_bit()
   std::optional<std::uint8_t> priority;  // none: what the queue says
   std::optional<std::uint64_t> ttl_ms;   // `expiration`, already validated
   std::uint64_t delay_ms = 0;            // `x-delay`: ready so much later than it is committed
@@ -205,6 +206,13 @@ struct Outcome {
   std::uint64_t first_offset = 0;  // of the stream that has taken a record batch
   bool operator==(const Outcome&) const = default;
 };
+
+// If a publish that `names_refusers` is rejected, its value has this bit for each queue that
+// refused it. A value of 0 means that any of them may have. The modulus is prime, so that the
+// queues of one group rarely share a bit.
+constexpr std::uint64_t refusal_bit(QueueId queue) {
+  return std::uint64_t{1} << (queue.value % 61);
+}
 
 // The value for a batch of which nothing was new. Any other has the offset of its first new record.
 constexpr std::uint64_t only_duplicates = UINT64_MAX;

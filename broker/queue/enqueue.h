@@ -37,6 +37,7 @@ struct Enqueue {
   const RestoredState* restored = nullptr;
   const ConnectionId* connection = nullptr;  // if it has a fencing token; see StreamIndex
   std::string_view batch;                    // an encoded log::BatchHeader, or empty
+  bool names_refusers = false;               // see refusal_bit()
 
   // A compacted stream stores a batch's records as single messages. The header of a named producer
   // precedes them in their session batch, without a body, so that they are deduplicated alike.

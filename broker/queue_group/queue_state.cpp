@@ -105,6 +105,7 @@ class BatchRun {
     if (p.fencing_token) enqueue.connection = &(connection_ = {session_, p.fencing_token});
     find_full(p);
     enqueue.full = full_queues_;
+    enqueue.names_refusers = p.names_refusers;
     if (p.upload) enqueue.upload = {session_, p.upload};
     enqueue.upload_octets = p.upload_octets;
     if (p.queues.size() <= 1) {

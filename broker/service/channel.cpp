@@ -161,7 +161,7 @@ void Channel::on_outcome(const queue::CommandOutcome& decided) {
     case Purpose::none:
       return;
     case Purpose::publish:
-      return sender_.on_published(number, code);
+      return sender_.on_published(number, decided.outcome);
     case Purpose::part:
       return sender_.on_part_decided(number);
     case Purpose::returned:

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 #include "broker/amqp_codec/native_frames.h"
+#include "broker/amqp_codec/retry_frames.h"
 #include "broker/amqp_codec/table.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
@@ -38,9 +39,9 @@ Capabilities read_capabilities(const amqp::FieldTable& client_properties) {
   const amqp::FieldTable* table = client_properties.as_table("capabilities");
   if (table == nullptr) return {};
   auto has = [table](std::string_view name) { return table->as_bool(name).value_or(false); };
-  return {has("consumer_cancel_notify"), has("connection.blocked"),
+  return {has("consumer_cancel_notify"),       has("connection.blocked"),
           has("authentication_failure_close"), has("warren.blocked_updates"),
-          has(amqp::native_frames_capability)};
+          has(amqp::native_frames_capability), has(amqp::selective_retry_capability)};
 }
 
 std::string mechanisms_for(const Settings& settings, const net::ConnectionInfo& connection) {
@@ -189,9 +190,14 @@ void Handshake::on_entered(const Result<void>& result) {
   if (!result) return on_error_(result.error(), amqp::ConnectionOpen::info);
   step_ = Step::running;
   if (peer_can_.native_frames) output_.offer_native_frames(client_.login());
-  const bool has_granted = peer_can_.native_frames && output_.has_native_frames();
-  output_.method(ChannelNumber{0},
-                 amqp::ConnectionOpenOk{has_granted ? amqp::native_frames_capability : ""});
+  std::string granted;
+  if (peer_can_.native_frames && output_.has_native_frames())
+    granted = amqp::native_frames_capability;
+  if (peer_can_.selective_retry) {
+    output_.enable_retry_frames();
+    granted.append(granted.empty() ? "" : " ").append(amqp::selective_retry_capability);
+  }
+  output_.method(ChannelNumber{0}, amqp::ConnectionOpenOk{granted});
   runtime::log_info("connection {}: user '{}' authenticated and granted access to vhost '{}'",
                     client_.name(), client_.login().user().name, client_.login().vhost());
 }

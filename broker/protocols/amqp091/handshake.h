@@ -23,6 +23,7 @@ struct Capabilities {
   bool authentication_failure_close = false;
   bool blocked_updates = false;  // connection.blocked again when its reason changes
   bool native_frames = false;    // see amqp_codec/native_frames.h
+  bool selective_retry = false;  // see amqp_codec/retry_frames.h
 };
 
 class Handshake {

@@ -44,6 +44,9 @@ class Output final : public protocols::BoundedOutput {
     return is_in_process() ||
            (native_login_ != nullptr && native_login_->user().has_tag("administrator"));
   }
+  // See amqp_codec/retry_frames.h.
+  void enable_retry_frames() { has_retry_frames_ = true; }
+  bool has_retry_frames() const { return has_retry_frames_; }
 
   // Whether another delivery may be written.
   bool has_room(ChannelNumber channel) const {
@@ -58,6 +61,7 @@ class Output final : public protocols::BoundedOutput {
   amqp::FrameWriter writer_;
   OutgoingBodies bodies_;
   const service::Login* native_login_ = nullptr;
+  bool has_retry_frames_ = false;
 };
 
 }  // namespace warren::amqp091

@@ -4,7 +4,9 @@
 #include <utility>
 #include <vector>
 #include "broker/amqp_codec/native_frames.h"
+#include "broker/amqp_codec/retry_frames.h"
 #include "broker/amqp_codec/wire.h"
+#include "broker/service/publish/selective_retry.h"
 
 namespace warren::amqp091 {
 
@@ -58,6 +60,13 @@ Result<void> Publishing::assemble(const amqp::Frame& frame) {
       native_ += *piece;
       return {};
     }
+  if (retries_ && expects_content() && incoming_.head_bytes == 0)
+    if (const auto piece = amqp::retry_piece_of(frame)) {
+      if (retries_->incoming.size() + piece->size() > amqp::retry_token_limit)
+        return fail(ReplyCode::frame_error, "the message's retry token is too large");
+      retries_->incoming += *piece;
+      return {};
+    }
   const Result<bool> whole = content_->add(frame);
   if (!whole) return std::unexpected(whole.error());
   if (content_->in_pieces())
@@ -80,7 +89,18 @@ Result<void> Publishing::on_message(service::Message message) {
   service::Publisher& publisher = service_channel_.publisher();
   if (publisher.is_uploading()) return publisher.end(message);
   if (message.immediate) return no_immediate();
-  return publisher.publish(message, next_tag());
+  const Result<service::PublishTag> tag = next_tag();
+  if (!tag) return std::unexpected(tag.error());
+  return publisher.publish(message, *tag);
+}
+
+Result<service::PublishTag> Publishing::next_tag() {
+  if (!confirms_.selected()) return 0;
+  const service::PublishTag tag = confirms_.next();
+  if (retries_) [[unlikely]]
+    if (auto begun = retries_->service.begin(tag, std::exchange(retries_->incoming, {})); !begun)
+      return std::unexpected(begun.error());
+  return tag;
 }
 
 Result<void> Publishing::on_pieces() {
@@ -88,7 +108,9 @@ Result<void> Publishing::on_pieces() {
   if (!publisher.is_uploading()) {
     const service::Message head = content_->head();
     if (head.immediate) return no_immediate();
-    if (auto begun = publisher.begin(head, next_tag()); !begun) return begun;
+    const Result<service::PublishTag> tag = next_tag();
+    if (!tag) return std::unexpected(tag.error());
+    if (auto begun = publisher.begin(head, *tag); !begun) return begun;
   }
   if (content_->has_piece()) publisher.add(content_->take_piece());
   return {};
@@ -96,6 +118,9 @@ Result<void> Publishing::on_pieces() {
 
 void Publishing::on_published(service::PublishTag tag, service::PublishResult result) {
   confirms_.resolve(tag, service::is_confirmed(result));
+  if (retries_) [[unlikely]]
+    if (auto token = retries_->service.finish(tag, result))
+      retries_->to_send.emplace(tag, *std::move(token));
 }
 
 void Publishing::on_returned(const queue::Content& content, std::span<const Bytes> pieces) {
@@ -113,8 +138,16 @@ void Publishing::write_confirms() {
     if (answer.ack)
       answers_.write(amqp::BasicAck{answer.tag, answer.multiple});
     else
-      answers_.write(amqp::BasicNack{answer.tag, answer.multiple, true});
+      write_nack(answer);
   }
+}
+
+void Publishing::write_nack(const Confirms::Answer& answer) {
+  if (retries_)
+    if (const auto token = retries_->to_send.extract(answer.tag))
+      amqp::write_retry_frames(answers_.output.bodies().writer(answers_.channel), answers_.channel,
+                               token.mapped());
+  answers_.write(amqp::BasicNack{answer.tag, answer.multiple, true});
 }
 
 void Publishing::close() {
@@ -126,6 +159,9 @@ Result<void> Publishing::on(const amqp::ConfirmSelect& method) {
   if (service_channel_.is_transactional())
     return fail(ReplyCode::precondition_failed, "cannot switch from tx to confirm mode");
   confirms_.select();
+  if (answers_.output.has_retry_frames() && !retries_)
+    retries_ = std::make_unique<Retries>(
+        service_channel_.publisher().enable_selective_retry(answers_.output.is_in_process()));
   answers_.write(amqp::ConfirmSelectOk{}, method.no_wait);
   return {};
 }

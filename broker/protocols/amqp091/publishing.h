@@ -2,6 +2,8 @@
 // channel. Owned by the channel; lives on its reactor. Source: AMQP 0-9-1 §1.8, §1.9, §4.2.6.
 #pragma once
 
+#include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -41,11 +43,19 @@ class Publishing final : public service::PublishSink {
   void close();
 
  private:
+  // See amqp_codec/retry_frames.h.
+  struct Retries {
+    service::SelectiveRetry& service;
+    std::string incoming;                                // the token of the current message
+    std::map<service::PublishTag, std::string> to_send;  // with the next nacks
+  };
+
   Result<void> on_message(service::Message message);
   Result<void> assemble(const amqp::Frame& frame);
   Result<void> on_pieces();
   void reset_assembler();
-  service::PublishTag next_tag() { return confirms_.selected() ? confirms_.next() : 0; }
+  Result<service::PublishTag> next_tag();
+  void write_nack(const Confirms::Answer& answer);
   void on_published(service::PublishTag tag, service::PublishResult result) override;
   void on_returned(const queue::Content& content, std::span<const Bytes> pieces) override;
 
@@ -58,6 +68,7 @@ class Publishing final : public service::PublishSink {
   std::uint64_t content_bytes_ = 0;  // of all frames so far
   net::StallWatch stall_;            // of the current message
   Confirms confirms_;
+  std::unique_ptr<Retries> retries_;  // null unless the client has asked for them
 };
 
 }  // namespace warren::amqp091

@@ -46,9 +46,9 @@ OrderKey order_key_in(const QueueRecord& record, const Enqueue& command) {
 
 }  // namespace
 
-// One full queue rejects the whole publish: a confirm cannot say which queues accepted it.
+// One full queue rejects the whole publish, although the other queues keep the message.
 Outcome Intake::outcome_of(const Enqueued& enqueued) {
-  if (enqueued.refused) return {OutcomeCode::rejected, 0};
+  if (enqueued.refused) return {OutcomeCode::rejected, enqueued.refusers};
   return {enqueued.queues > 0 ? OutcomeCode::ok : enqueued.if_no_queue, 0};
 }
 
@@ -142,6 +142,10 @@ Outcome Intake::enqueue_large(const Enqueue& command, Effects& effects) {
 Intake::Enqueued Intake::enqueue_all(const Enqueue& command, std::uint64_t size, Effects& effects) {
   if (command.preparation.decides()) return decide_prepared(command, effects);
   Enqueued enqueued;
+  const auto refuse = [&](QueueId id) {
+    enqueued.refused = true;
+    if (command.names_refusers) enqueued.refusers |= refusal_bit(id);
+  };
   for (QueueId id : command.queues) {
     QueueRecord* record = queues_.find(id);
     const bool open = record != nullptr && !record->sealed;
@@ -150,7 +154,7 @@ Intake::Enqueued Intake::enqueue_all(const Enqueue& command, std::uint64_t size,
           streams_.add_to_index(*record, command, static_cast<std::uint32_t>(size), effects);
       ++enqueued.queues;
       enqueued.references += result == IndexResult::stored ? 1 : 0;
-      enqueued.refused |= result == IndexResult::refused;
+      if (result == IndexResult::refused) refuse(id);
       continue;
     }
     if (open && is_duplicate(*record, command)) {
@@ -159,7 +163,7 @@ Intake::Enqueued Intake::enqueue_all(const Enqueue& command, std::uint64_t size,
       continue;
     }
     const bool full = is_full(command, id, record);
-    enqueued.refused |= full;
+    if (full) refuse(id);
     if (!open) continue;
     const auto bytes = static_cast<std::uint32_t>(size);
     if (full) {

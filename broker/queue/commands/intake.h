@@ -37,6 +37,7 @@ class Intake {
     std::uint64_t queues = 0;      // that accepted the message, or already had it
     std::uint64_t references = 0;  // by queues, and by dead letters of full queues
     bool refused = false;
+    std::uint64_t refusers = 0;  // if the command names them
     OutcomeCode if_no_queue = OutcomeCode::queue_gone;
   };
   static Outcome outcome_of(const Enqueued& enqueued);

@@ -43,6 +43,7 @@ constexpr std::uint32_t dead_letter_flag = 4;
 // A priority of 0, and not none: any other says so itself, in batches of older nodes too.
 constexpr std::uint32_t zero_priority_flag = 8;
 constexpr std::uint32_t bcc_flag = 16;
+constexpr std::uint32_t names_refusers_flag = 32;
 
 // The header that a thread's encoders or decoders reuse, so that a batch does not allocate each of
 // its columns. A thread must have only one Codec at a time.
@@ -75,6 +76,7 @@ class BatchEncoder {
     add_body(p.content.body);
     if (p.content.dead_letter) needs(dead_letters_version);
     if (p.content.has_bcc) needs(holds_version);
+    if (p.names_refusers) needs(level4_version);
     put_rare(
         p, static_cast<std::uint32_t>(header_.publish_envelope_size() - 1), header_,
         [this](std::string_view s) { return string_of(s); },
@@ -213,7 +215,8 @@ class BatchEncoder {
     return a.content.exchange == b.content.exchange &&
            a.content.routing_key == b.content.routing_key && a.queues == b.queues &&
            a.persistent == b.persistent && a.priority == b.priority && a.ttl_ms == b.ttl_ms &&
-           a.content.dead_letter == b.content.dead_letter && a.content.has_bcc == b.content.has_bcc;
+           a.content.dead_letter == b.content.dead_letter &&
+           a.content.has_bcc == b.content.has_bcc && a.names_refusers == b.names_refusers;
   }
   // Neighbours are compared, then the first of each (exchange, routing key): enough for streams of
   // alike messages, and a miss costs octets only.
@@ -230,10 +233,10 @@ class BatchEncoder {
     header_.add_envelope_queues(static_cast<std::uint32_t>(p.queues.size()));
     for (QueueId q : p.queues)
       header_.add_envelope_queue(q.value);
-    std::uint32_t flags = (p.persistent ? persistent_flag : 0) | (p.ttl_ms ? ttl_flag : 0) |
-                          (p.content.dead_letter ? dead_letter_flag : 0) |
-                          (p.content.has_bcc ? bcc_flag : 0) |
-                          (p.priority == 0 ? zero_priority_flag : 0);
+    std::uint32_t flags =
+        (p.persistent ? persistent_flag : 0) | (p.ttl_ms ? ttl_flag : 0) |
+        (p.content.dead_letter ? dead_letter_flag : 0) | (p.content.has_bcc ? bcc_flag : 0) |
+        (p.names_refusers ? names_refusers_flag : 0) | (p.priority == 0 ? zero_priority_flag : 0);
     header_.add_envelope_flags(flags | (std::uint32_t{p.priority.value_or(0)} << 8));
     header_.add_envelope_ttl_ms(p.ttl_ms.value_or(0));
     return last_envelope_ = envelopes_++;
@@ -431,6 +434,7 @@ class BatchDecoder {
     p.persistent = (flags & persistent_flag) != 0;
     p.content.dead_letter = (flags & dead_letter_flag) != 0;
     p.content.has_bcc = (flags & bcc_flag) != 0;
+    p.names_refusers = (flags & names_refusers_flag) != 0;
     const auto priority = static_cast<std::uint8_t>(flags >> 8);
     if (priority != 0 || (flags & zero_priority_flag) != 0) p.priority = priority;
     if ((flags & ttl_flag) != 0) p.ttl_ms = header_.envelope_ttl_ms(envelope);

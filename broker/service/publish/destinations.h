@@ -19,6 +19,9 @@ namespace warren::service {
 struct Target {
   GroupId group;
   boost::container::small_vector<QueueId, 4> queues;
+  // Among the targets of the same group. Only a SelectiveRetry makes several.
+  std::uint32_t number = 0;
+  bool operator==(const Target&) const = default;
 };
 
 // Where a publish goes: to queues, and as a reply to channels that await it.
@@ -57,6 +60,12 @@ struct Upload {
   std::vector<Bytes> pieces;  // kept here only for a return or a reply
   std::uint64_t octets = 0;   // of all pieces so far
   Enlistment enlistment;
+
+  // A publish command uses up its parts, so each target of one group has an upload of its own.
+  queue::UploadId id_for(const Target& target) const {
+    return queue::upload_of(queue::channel_of(id),
+                            static_cast<std::uint32_t>(id.value) + target.number);
+  }
 };
 
 }  // namespace warren::service

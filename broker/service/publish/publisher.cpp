@@ -238,8 +238,8 @@ void Publisher::abort_upload() {
   if (const auto head = std::exchange(unrouted_, nullptr)) return end_wait(*head);
   const auto upload = std::exchange(upload_, nullptr);
   for (const Target& target : upload->to.groups)
-    client_.batch().add(target.group,
-                        queue::DropUpload{sequencer_.origin(Purpose::none), upload->id});
+    client_.batch().add(
+        target.group, queue::DropUpload{sequencer_.origin(Purpose::none), upload->id_for(target)});
 }
 
 Result<void> Publisher::route(const Message& message) {
@@ -255,7 +255,7 @@ Result<void> Publisher::route_whole(const Message& message, PublishTag tag,
   if (auto routed = route(message); !routed) return routed;
   if (is_retained(message.native))
     return send(message, tag, destinations_of(message, enlistment), nullptr, enlistment);
-  return send(message, tag, router_.destinations(), nullptr, enlistment);
+  return send(message, tag, sender_.select(tag, router_.destinations()), nullptr, enlistment);
 }
 
 // Routes the whole message with the current bindings. Its trace has no body.
@@ -263,10 +263,12 @@ Result<Upload> Publisher::route_upload(Message head, PublishTag tag, std::span<c
                                        const Enlistment& enlistment) {
   head.body = {};
   if (auto routed = route(head); !routed) return std::unexpected(routed.error());
-  Destinations to = destinations_of(head, enlistment);
+  Destinations to = sender_.select(tag, destinations_of(head, enlistment));
   if (exceeds_storage_limit(head, to)) to = {.found = true, .is_over_limit = true};
   Upload upload{queue::upload_of(sequencer_.key(), sequencer_.next_upload()), to, tag,
                 head.mandatory && !to.found};
+  for (const Target& target : to.groups)
+    if (target.number > 0) sequencer_.next_upload();  // reserves Upload::id_for()
   upload.enlistment = enlistment;
   if (!wants_pieces(upload)) return upload;
   if (enlistment) upload.id = enlistment->transaction().begin_upload(to);

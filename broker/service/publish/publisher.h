@@ -39,6 +39,10 @@ class Publisher {
   // `admission` must live until close().
   void enable_retained(RetainedAdmission& admission) { retained_admission_ = &admission; }
 
+  SelectiveRetry& enable_selective_retry(bool is_trusted) {
+    return sender_.enable_selective_retry(is_trusted);
+  }
+
   // The id by which durable subscriptions with noLocal recognise this publisher. It must live until
   // close().
   void set_client_id(std::string_view id) { router_.set_client_id(id); }

@@ -11,6 +11,7 @@
 #include "broker/service/publish/message_headers.h"
 #include "broker/service/publish/prepared.h"
 #include "broker/service/publish/publisher_sequence.h"
+#include "broker/service/publish/selective_retry.h"
 #include "broker/service/stats/traffic.h"
 
 namespace warren::service {
@@ -74,6 +75,21 @@ queue::Publish command_of(const Message& message, const Delay& delay, const Uplo
   return command;
 }
 
+Sender::Sender(Client& client, CallSequencer& sequencer, PublishSink& sink)
+    : client_(client), sequencer_(sequencer), sink_(sink), storage_gate_(client) {}
+
+Sender::~Sender() = default;
+
+SelectiveRetry& Sender::enable_selective_retry(bool is_trusted) {
+  if (!selective_retry_) selective_retry_ = std::make_unique<SelectiveRetry>(client_, is_trusted);
+  return *selective_retry_;
+}
+
+// A message without a tag was published before confirm.select, and has waited for its route.
+const Destinations& Sender::select_for_retry(PublishTag tag, const Destinations& routed) {
+  return tag == 0 ? routed : selective_retry_->select(tag, routed);
+}
+
 void Sender::send(const Message& message, PublishTag tag, const Destinations& to,
                   const Upload* upload) {
   const auto pieces = upload == nullptr ? std::span<const Bytes>() : std::span(upload->pieces);
@@ -102,6 +118,8 @@ void Sender::send(const Message& message, PublishTag tag, const Destinations& to
   has_unconfirmed_ |= tag == 0;
   sequencer_.add_undecided(to.groups.size());
   storage_gate_.charge_publish(to, command.content.size() + command.upload_octets);
+  if (selective_retry_ && selective_retry_->tracks(tag)) [[unlikely]]
+    return send_tracked(std::move(command), tag, to, upload);
   for (std::size_t i = 0; i + 1 < to.groups.size(); ++i) {
     queue::Publish copy = command;
     copy.queues = to.groups[i].queues;
@@ -111,11 +129,24 @@ void Sender::send(const Message& message, PublishTag tag, const Destinations& to
   batch.publish(to.groups.back().group, std::move(command));
 }
 
+void Sender::send_tracked(queue::Publish command, PublishTag tag, const Destinations& to,
+                          const Upload* upload) {
+  command.names_refusers = true;
+  for (std::uint64_t index = 0; index < to.groups.size(); ++index) {
+    const Target& target = to.groups[index];
+    queue::Publish copy = command;
+    copy.origin = sequencer_.origin(Purpose::publish, index << SelectiveRetry::tag_bits | tag);
+    copy.queues = target.queues;
+    if (copy.upload) copy.upload = upload->id_for(target);
+    client_.batch().publish(target.group, std::move(copy));
+  }
+}
+
 void Sender::send_piece(Upload& upload, Bytes piece) {
   upload.octets += piece.size();
   for (const Target& target : upload.to.groups) {
     client_.batch().part(target.group, {sequencer_.origin(Purpose::part, piece.size()),
-                                        upload.id,
+                                        upload.id_for(target),
                                         {piece.owner(), {}, {}, {}, piece.view()},
                                         target.queues});
     uploading_bytes_ += piece.size();
@@ -162,10 +193,21 @@ bool Sender::refuse_over_limit(PublishTag tag) {
   return true;
 }
 
-void Sender::on_published(PublishTag tag, queue::OutcomeCode code) {
+void Sender::on_published(std::uint64_t number, const queue::Outcome& outcome) {
   sequencer_.count_decided();
   storage_gate_.on_decided();
-  count(tag, vote_of(code));
+  PublishTag tag = number;
+  if (selective_retry_) [[unlikely]] {
+    tag &= (PublishTag{1} << SelectiveRetry::tag_bits) - 1;
+    selective_retry_->on_outcome(tag, number >> SelectiveRetry::tag_bits, outcome);
+  }
+  count(tag, vote_of(outcome.code));
+}
+
+void Sender::rest() {
+  confirm_tracker_.rest();
+  storage_gate_.rest();
+  if (selective_retry_) selective_retry_->rest();
 }
 
 void Sender::count(PublishTag tag, ConfirmTracker::Vote vote) {

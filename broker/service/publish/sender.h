@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <span>
 #include "broker/service/call_sequencer.h"
 #include "broker/service/client.h"
@@ -15,14 +16,23 @@
 
 namespace warren::service {
 
+class SelectiveRetry;
+
 // Builds the command without origin and queues. `upload` is the body's upload, or null.
 queue::Publish command_of(const Message& message, const Delay& delay, const Upload* upload,
                           ContentBlock& block);
 
 class Sender {
  public:
-  Sender(Client& client, CallSequencer& sequencer, PublishSink& sink)
-      : client_(client), sequencer_(sequencer), sink_(sink), storage_gate_(client) {}
+  Sender(Client& client, CallSequencer& sequencer, PublishSink& sink);
+  ~Sender();
+
+  // See SelectiveRetry. The result lives as long as the sender.
+  SelectiveRetry& enable_selective_retry(bool is_trusted);
+  // Where a routed message goes. The result is valid until the next call.
+  const Destinations& select(PublishTag tag, const Destinations& routed) {
+    return selective_retry_ ? select_for_retry(tag, routed) : routed;
+  }
 
   // Sends one command per group, which lists the message's target queues in that group.
   void send(const Message& message, PublishTag tag, const Destinations& to, const Upload* upload);
@@ -45,22 +55,24 @@ class Sender {
   // Whether the channel has published to a queue without asking for a confirm.
   bool has_unconfirmed() const { return has_unconfirmed_; }
 
-  void on_published(PublishTag tag, queue::OutcomeCode code);
+  // `number` is that of the command's origin.
+  void on_published(std::uint64_t number, const queue::Outcome& outcome);
   void on_part_decided(std::uint64_t bytes);
-  void rest() {
-    confirm_tracker_.rest();
-    storage_gate_.rest();
-  }
+  void rest();
   void close() { on_part_decided(uploading_bytes_); }
 
  private:
   void count(PublishTag tag, ConfirmTracker::Vote vote);
+  void send_tracked(queue::Publish command, PublishTag tag, const Destinations& to,
+                    const Upload* upload);
+  const Destinations& select_for_retry(PublishTag tag, const Destinations& routed);
 
   Client& client_;
   CallSequencer& sequencer_;
   PublishSink& sink_;
   ConfirmTracker confirm_tracker_;
   StorageGate storage_gate_;
+  std::unique_ptr<SelectiveRetry> selective_retry_;
   std::uint64_t uploading_bytes_ = 0;
   bool has_unconfirmed_ = false;
 };

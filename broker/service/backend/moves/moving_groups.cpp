@@ -39,6 +39,15 @@ int weight_of_outcome(queue::Outcome outcome) {
   return outcome.code == ok ? 2 : 3;
 }
 
+// The queues that refused a split publish are known only if every failed piece names them.
+queue::Outcome merged_outcome(queue::Outcome first, queue::Outcome second) {
+  if (weight_of_outcome(first) != weight_of_outcome(second))
+    return weight_of_outcome(first) > weight_of_outcome(second) ? first : second;
+  if (first.code != queue::OutcomeCode::rejected) return first;
+  const bool names_all = second.code == first.code && first.value != 0 && second.value != 0;
+  return {first.code, names_all ? first.value | second.value : 0};
+}
+
 bool is_plain_publish(const queue::ClientCommand& command) {
   const auto* publish = std::get_if<queue::Publish>(&command);
   return publish != nullptr && !publish->preparation && !publish->restored;
@@ -230,7 +239,7 @@ GroupCommands MovingGroups::readdress(GroupId group, Commands commands, bool rep
 void MovingGroups::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
   for (const auto& [origin, outcome] : outcomes) {
     Split& split = splits_.at(origin.tag);
-    if (weight_of_outcome(outcome) > weight_of_outcome(split.outcome)) split.outcome = outcome;
+    split.outcome = merged_outcome(split.outcome, outcome);
     if (--split.unanswered > 0) continue;
     const Split answered = splits_.extract(origin.tag).mapped();
     report({answered.origin, answered.outcome});
