@@ -143,12 +143,16 @@ class IndexListing {
     return !is_full_;
   }
 
+  // The stream may start within a row. The row's deleted offsets must not be restored, and it is
+  // not known how many of the cleaner's gaps lie among them.
   bool list_rows(const QueueRecord& stream, Ordinal from) {
-    for_each_row(stream, std::max(from, first_offset(stream)), [&](const log::Row& row) {
-      IndexRecord record{Kind::in_stream, stream.id,        row.id,
-                         row.size,        row.offset.value, wall(row.arrived)};
-      record.records = row.records;
-      record.removed = row.removed;
+    const Ordinal start = first_offset(stream);
+    for_each_row(stream, std::max(from, start), [&](const log::Row& row) {
+      const Ordinal first = std::max(row.offset, start);
+      IndexRecord record{Kind::in_stream, stream.id,   row.id,
+                         row.size,        first.value, wall(row.arrived)};
+      record.records = static_cast<std::uint32_t>(row.end().value - first.value);
+      record.removed = std::min(row.removed, record.records);
       return add(std::move(record), {row.offset.value, 0, 0});
     });
     return !is_full_;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "broker/ctl/backup/restore/batch_cut.h"
 #include "broker/ctl/progress.h"
 
 namespace warren::ctl::backup {
@@ -11,6 +12,7 @@ namespace warren::ctl::backup {
 namespace {
 
 constexpr std::size_t restore_request_bytes = 4u << 20;
+constexpr std::size_t cut_part_bytes = 1u << 20;
 constexpr std::size_t items_per_offset = 64;  // each offset takes a commit of its own
 
 }  // namespace
@@ -20,7 +22,10 @@ Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record, s
   using Kind = queue::IndexRecord::Kind;
   // Appended messages get new offsets, to which the saved consumer offsets do not apply.
   if (to.has_messages && record.kind == Kind::consumer_offset) return {};
+  const auto cut = cut_saved_batch(record, store);
+  if (!cut) return std::unexpected(cut.error());
   if (to.has_messages && record.kind == Kind::in_stream) record.number = 0;
+  if (*cut) return send_cut(to, std::move(record), index, **cut);
   queue::RestoreItem item{to.vhost, to.name, to.is_hidden};
   if (!record.parts.empty()) item.upload = random_number();
   for (const queue::BodyPart& part : record.parts) {
@@ -32,13 +37,39 @@ Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record, s
   return add(item, index, store);
 }
 
+Checked<> RecordSender::send_cut(const Destination& to, queue::IndexRecord record,
+                                 std::uint64_t index, const records::CleanedBatch& batch) {
+  queue::RestoreItem item{to.vhost, to.name, to.is_hidden};
+  const auto add_content = [&](const queue::Content& content) {
+    ByteWriter saved;
+    queue::encode_saved_content(saved, content);
+    item.content = ByteReader(saved.str()).string();
+    return append(item, index);
+  };
+  std::string_view body = batch.body;
+  if (body.size() > cut_part_bytes) item.upload = random_number();
+  record.parts.clear();
+  for (; body.size() > cut_part_bytes; body.remove_prefix(cut_part_bytes)) {
+    record.parts.push_back({record.id, cut_part_bytes});
+    item.record = {queue::IndexRecord::Kind::body_part, record.queue, record.id};
+    if (auto done = add_content({.body = body.substr(0, cut_part_bytes)}); !done) return done;
+  }
+  messages_ += record.messages();
+  item.record = std::move(record);
+  return add_content({.body = body, .native = batch.native});
+}
+
 Checked<> RecordSender::add(queue::RestoreItem& item, std::uint64_t index, ContentStore& store) {
-  const bool is_offset = item.record.kind == queue::IndexRecord::Kind::consumer_offset;
-  if (!is_offset) {
+  if (item.record.kind != queue::IndexRecord::Kind::consumer_offset) {
     const auto content = store.read(item.record.id);
     if (!content) return std::unexpected(content.error());
     item.content = *content;
   }
+  return append(item, index);
+}
+
+Checked<> RecordSender::append(const queue::RestoreItem& item, std::uint64_t index) {
+  const bool is_offset = item.record.kind == queue::IndexRecord::Kind::consumer_offset;
   item.encode(request_);
   if (restore_id_ != 0) request_.varint(index);
   items_ += is_offset ? items_per_offset : 1;

@@ -10,6 +10,7 @@
 #include "broker/ctl/backup/content_store.h"
 #include "broker/ctl/backup/restore/restore_plan.h"
 #include "broker/queue/backup/backup_records.h"
+#include "broker/records/cleaning.h"
 
 namespace warren::ctl::backup {
 
@@ -33,7 +34,11 @@ class RecordSender {
   Checked<> finish();
 
  private:
+  Checked<> send_cut(const Destination& to, queue::IndexRecord record, std::uint64_t index,
+                     const records::CleanedBatch& batch);
+  // Reads the item's content, and appends it to the request.
   Checked<> add(queue::RestoreItem& item, std::uint64_t index, ContentStore& store);
+  Checked<> append(const queue::RestoreItem& item, std::uint64_t index);
   // Waits for the request in flight, and starts the next one.
   Checked<> flush();
   Checked<> post(const Call& call, std::uint64_t messages) const;
