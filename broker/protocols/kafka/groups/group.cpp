@@ -58,8 +58,9 @@ Group::Group(std::uint64_t number, GroupRecord record, OffsetBlocks& changed)
 }
 
 void Group::measure_record() {
+  membership_bytes_ = membership().memory_bytes();
   record_bytes_ = bytes_per_group + 2 * (record_.key.vhost.size() + record_.key.name.size()) +
-                  membership().memory_bytes();
+                  membership_bytes_;
 }
 
 // A backup's retention is older than that of a group which clients have used.

@@ -53,6 +53,10 @@ class Group {
   OffsetTable& offsets() { return offsets_; }
   // An estimate that is equal on all replicas.
   std::size_t memory_bytes() const { return record_bytes_ + offsets_.memory_bytes(); }
+  // The part of it that is due to joins. That is all of it, unless offsets keep the group.
+  std::size_t member_bytes() const {
+    return offsets_.topics().empty() ? record_bytes_ : membership_bytes_;
+  }
 
  private:
   struct Applier;
@@ -72,7 +76,7 @@ class Group {
   const std::uint64_t number_;
   GroupRecord record_;
   OffsetTable offsets_;
-  std::size_t record_bytes_ = 0;
+  std::size_t membership_bytes_ = 0, record_bytes_ = 0;  // the second includes the first
 };
 
 }  // namespace warren::kafka

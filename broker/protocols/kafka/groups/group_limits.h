@@ -15,8 +15,12 @@ constexpr std::size_t protocols = 32;  // of one member
 constexpr std::size_t membership_bytes = 8u << 20;
 constexpr std::size_t offset_metadata_bytes = 4096;  // Kafka's default
 constexpr std::size_t command_bytes = 4u << 20;
-// The memory of all groups that one Raft group hosts. It is enough for 130,000 offsets.
-constexpr std::size_t host_bytes = 16u << 20;
+// The memory of a Raft group that any vhost's groups may take. It is enough for 130,000 offsets.
+constexpr std::size_t shared_bytes = 16u << 20;
+// Once that is taken, each vhost still gets this much for members, and as much for offsets.
+constexpr std::size_t guaranteed_bytes = 1u << 20;
+// The memory of all groups that one Raft group hosts, including those guarantees.
+constexpr std::size_t host_bytes = 24u << 20;
 
 // For a group that no Kafka client has used yet.
 constexpr std::uint64_t default_retention_ms = 7 * 24 * 3'600'000ull;

@@ -86,15 +86,14 @@ GroupOutcome GroupTable::apply(GroupCommand command, Term term,
 
 Group::Applied GroupTable::apply_to(Group& group, GroupCommand command,
                                     const queue_group::PartContext& context) {
-  Change change{
-      .now = context.now,
-      .counter = counter_,
-      .writer = writer_id(context.session, command.connection),
-      .seen = command.seen,
-      .room_bytes = group_limits::host_bytes - std::min(bytes_, group_limits::host_bytes)};
-  bytes_ -= group.memory_bytes();
+  Change change{.now = context.now,
+                .counter = counter_,
+                .writer = writer_id(context.session, command.connection),
+                .seen = command.seen,
+                .room_bytes = memory_.room_for(group, command.action)};
+  memory_.remove(group);
   const Group::Applied applied = group.apply(std::move(command), change);
-  bytes_ += group.memory_bytes();
+  memory_.add(group);
   for (const std::uint64_t member : change.renewed)
     context.changes.insert(context.changes.end(), {group.number(), member});
   return applied;
@@ -109,7 +108,7 @@ Group& GroupTable::insert(std::uint64_t number, GroupRecord&& record) {
   Group& group =
       by_number_.try_emplace(number, number, std::move(record), changed_blocks_).first->second;
   by_key_.emplace(group.record().key, &group);
-  bytes_ += group.memory_bytes();
+  memory_.add(group);
   return group;
 }
 
@@ -121,7 +120,7 @@ Group& GroupTable::create(const GroupCommand& command, Stamp now) {
 
 void GroupTable::erase(Group& group) {
   group.offsets().add_blocks(changed_blocks_);
-  bytes_ -= group.memory_bytes();
+  memory_.remove(group);
   by_key_.erase(group.record().key);
   by_number_.erase(group.number());
 }
@@ -196,10 +195,10 @@ bool GroupTable::restore(std::string_view key, std::string_view bytes) {
   const bool is_committed = in.u8() == committed_offsets_kind;
   const auto index = static_cast<std::int32_t>(in.u32_be());
   if (!in.ok() || !is_committed || group == by_number_.end()) return false;
-  bytes_ -= group->second.memory_bytes();
+  memory_.remove(group->second);
   const bool is_intact =
       group->second.offsets().restore({number, std::string(in.rest()), index}, bytes);
-  bytes_ += group->second.memory_bytes();
+  memory_.add(group->second);
   return is_intact;
 }
 

@@ -11,6 +11,7 @@
 
 #include "broker/base/state_part.h"
 #include "broker/protocols/kafka/groups/group.h"
+#include "broker/protocols/kafka/groups/group_memory.h"
 #include "broker/queue_group/parts/replicated_part.h"
 
 namespace warren::kafka {
@@ -31,7 +32,7 @@ class GroupTable {
   const std::map<std::uint64_t, Group>& by_number() const { return by_number_; }
   const std::map<GroupKey, Group*>& by_key() const { return by_key_; }
   const Group* find(const GroupKey& key) const;
-  std::size_t memory_bytes() const { return bytes_; }
+  std::size_t memory_bytes() const { return memory_.bytes(); }
 
   // See ReplicatedPart.
   void snapshot(std::vector<StatePart>& parts) const;
@@ -56,7 +57,7 @@ class GroupTable {
   std::map<std::uint64_t, Group> by_number_;
   std::map<GroupKey, Group*> by_key_;
   std::uint64_t counter_ = 0;  // see Change
-  std::size_t bytes_ = 0;
+  GroupMemory memory_;
 };
 
 }  // namespace warren::kafka

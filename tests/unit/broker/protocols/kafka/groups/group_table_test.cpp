@@ -142,6 +142,41 @@ TEST_F(KafkaOffsets, AFullHostRefusesNewOffsetsButUpdatesTheOthers) {
   EXPECT_EQ(run(large).error, none);
 }
 
+TEST_F(KafkaOffsets, AVhostThatFillsTheHostLeavesRoomForItsMembersAndForOtherVhosts) {
+  const auto fill = [this] {
+    group_action::Commit more = offsets("a", 1, 10);
+    for (PartitionOffset& offset : more.topics[0].partitions)
+      offset.metadata.resize(group_limits::offset_metadata_bytes);
+    const std::size_t before = table.memory_bytes();
+    for (key.name = "0"; run(more).error == none;)
+      key.name = std::to_string(table.by_key().size());
+    return table.memory_bytes() - before;
+  };
+  EXPECT_NEAR(fill(), group_limits::shared_bytes, 50'000);
+  Join large = request("m");
+  large.protocols[0].metadata.resize(group_limits::guaranteed_bytes / 2);
+  for (const char* vhost : {"/", "other"}) {
+    key = {vhost, key.vhost_id, "first"};
+    EXPECT_EQ(run(large).error, none);
+    key.name = "second";
+    EXPECT_EQ(run(large).error, group_max_size_reached);
+  }
+  GroupTable restored;
+  for (const auto& [name, bytes] : snapshot_of(table))
+    ASSERT_TRUE(restored.restore(name, bytes));
+  queue_group::PartChanges changes;
+  EXPECT_EQ(restored.apply({key, large}, term, {{}, stamp(), changes}).error,
+            group_max_size_reached);
+
+  for (int vhost = 0; vhost < 10; ++vhost) {
+    key.vhost = "v" + std::to_string(vhost);
+    ok(catalog::PutVhost{key.vhost, ""});
+    declare("a", key.vhost);
+    const std::size_t room = group_limits::host_bytes - table.memory_bytes();
+    EXPECT_NEAR(fill(), std::min(room, group_limits::guaranteed_bytes), 50'000);
+  }
+}
+
 TEST_F(KafkaOffsets, ASnapshotWritesOnlyWhatHasChanged) {
   EXPECT_EQ(save(), 0u);
   run(offsets("a", 1, 1'000));
