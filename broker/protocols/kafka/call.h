@@ -20,9 +20,10 @@ struct CallState {
   CallState(ConnectionContext& connection, RequestFrame request);
 
   void answer(ResponseFrame encoded);
+  void release_bytes();
 
   ConnectionContext* context;  // null once it is answered, or the connection has gone
-  const RequestFrame frame;
+  RequestFrame frame;
   service::Charge memory;                 // of the request
   std::optional<ResponseFrame> response;  // an empty one is not sent
 };
@@ -44,6 +45,13 @@ class Call {
   std::string_view client_id() const { return state_->frame.client_id; }
   // The request's part of service::Pool::requests.
   std::size_t memory_bytes() const { return state_->memory.bytes(); }
+
+  // Frees the request's memory before a long wait, and keeps only `rest`. The client id becomes
+  // empty. REQUIRES: `rest` is small, and has no view or slice of the request.
+  void reduce_request(Request rest) const {
+    state_->request = std::move(rest);
+    state_->release_bytes();
+  }
 
   // False once it is answered, or the connection has gone. Answers are then ignored.
   bool is_open() const { return state_->context != nullptr; }

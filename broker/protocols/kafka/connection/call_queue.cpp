@@ -8,8 +8,8 @@ namespace warren::kafka {
 
 namespace {
 
-bool is_large_produce(const CallState& call) {
-  return call.frame.key == produce_key && call.memory.bytes() >= service::uncharged_bytes;
+bool is_large_produce(const CallState& call, std::size_t bytes) {
+  return call.frame.key == produce_key && bytes >= service::uncharged_bytes;
 }
 
 }  // namespace
@@ -22,16 +22,17 @@ bool CallQueue::admits(std::int16_t key) const {
 }
 
 void CallQueue::add(std::shared_ptr<CallState> state, std::string_view name) {
-  bytes_ += state->memory.bytes();
-  if (is_large_produce(*state)) *context_.settings.produce_bytes += state->memory.bytes();
-  calls_.push_back({std::move(state), name});
+  const std::size_t bytes = state->memory.bytes();
+  bytes_ += bytes;
+  if (is_large_produce(*state, bytes)) *context_.settings.produce_bytes += bytes;
+  calls_.push_back({std::move(state), name, bytes});
 }
 
 void CallQueue::write_answered() {
   while (!empty() && calls_.front().state->response && !output_.is_in_response()) {
     const Queued call = std::move(calls_.front());
     calls_.pop_front();
-    uncount(*call.state);
+    uncount(call);
     ResponseFrame response = *std::exchange(call.state->response, std::nullopt);
     ++context_.node().traffic().totals().kafka_responses[{
         call.name, std::to_underlying(response.first_error)}];
@@ -50,13 +51,13 @@ void CallQueue::abandon() {
   for (; !empty(); calls_.pop_front()) {
     calls_.front().state->context = nullptr;
     calls_.front().state->response.reset();
-    uncount(*calls_.front().state);
+    uncount(calls_.front());
   }
 }
 
-void CallQueue::uncount(const CallState& call) {
-  bytes_ -= call.memory.bytes();
-  if (is_large_produce(call)) *context_.settings.produce_bytes -= call.memory.bytes();
+void CallQueue::uncount(const Queued& call) {
+  bytes_ -= call.bytes;
+  if (is_large_produce(*call.state, call.bytes)) *context_.settings.produce_bytes -= call.bytes;
 }
 
 }  // namespace warren::kafka

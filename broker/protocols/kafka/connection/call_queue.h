@@ -39,9 +39,10 @@ class CallQueue {
   struct Queued {
     std::shared_ptr<CallState> state;
     std::string_view name;
+    std::size_t bytes = 0;  // of the request when it arrived
   };
 
-  void uncount(const CallState& call);
+  void uncount(const Queued& call);
 
   const ConnectionContext& context_;
   Output& output_;

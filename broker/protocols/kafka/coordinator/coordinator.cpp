@@ -57,22 +57,27 @@ struct Coordinator::Listing {
 };
 
 void Coordinator::join(GroupKey key, group_action::Join join, std::uint64_t retention_ms,
-                       OnJoined done) {
+                       OnJoined done, std::function<void()> on_stored) {
   MemberQuery query{MemberQuery::Kind::join, key, join.member};
   channel_.send({std::move(key), std::move(join), retention_ms},
-                [this, query = std::move(query), done = std::move(done)](GroupOutcome outcome) {
+                [this, query = std::move(query), done = std::move(done),
+                 on_stored = std::move(on_stored)](GroupOutcome outcome) {
                   if (outcome.error != ErrorCode::none) return done({outcome.error}, false);
+                  if (on_stored) on_stored();
                   ask_member(query, [done, outcome](MemberAnswer answer) {
                     done(std::move(answer), outcome.value == group_action::Join::keeps_assignment);
                   });
                 });
 }
 
-void Coordinator::sync(GroupKey key, group_action::Sync sync, OnSynced done) {
+void Coordinator::sync(GroupKey key, group_action::Sync sync, OnSynced done,
+                       std::function<void()> on_stored) {
   MemberQuery query{MemberQuery::Kind::sync, key, sync.member, sync.generation};
   channel_.send({std::move(key), std::move(sync)},
-                [this, query = std::move(query), done = std::move(done)](GroupOutcome outcome) {
+                [this, query = std::move(query), done = std::move(done),
+                 on_stored = std::move(on_stored)](GroupOutcome outcome) {
                   if (outcome.error != ErrorCode::none) return done({outcome.error});
+                  if (on_stored) on_stored();
                   ask_member(query, done);
                 });
 }

@@ -29,9 +29,12 @@ class Coordinator {
 
   GroupChannel& channel() { return channel_; }
 
-  // Both wait for the other members, for as long as the group's leader answers.
-  void join(GroupKey key, group_action::Join join, std::uint64_t retention_ms, OnJoined done);
-  void sync(GroupKey key, group_action::Sync sync, OnSynced done);
+  // Both wait for the other members, for as long as the group's leader answers. `on_stored` runs
+  // before that wait, once the group has the request's data.
+  void join(GroupKey key, group_action::Join join, std::uint64_t retention_ms, OnJoined done,
+            std::function<void()> on_stored = {});
+  void sync(GroupKey key, group_action::Sync sync, OnSynced done,
+            std::function<void()> on_stored = {});
   void heartbeat(GroupKey key, MemberName member, std::int32_t generation, OnError done);
   // For all other actions.
   void change(GroupCommand command, OnError done);

@@ -101,7 +101,7 @@ struct JoinGroupRequest {
     static void fields(auto& self, auto& io) { io(self.name, self.metadata); }
   };
 
-  std::string_view group;
+  std::string group;
   std::int32_t session_timeout_ms = 0, rebalance_timeout_ms = -1;
   std::string member_id;
   std::optional<std::string> instance_id;
@@ -144,7 +144,7 @@ struct SyncGroupRequest {
     static void fields(auto& self, auto& io) { io(self.member_id, self.bytes); }
   };
 
-  std::string_view group;
+  std::string group;
   std::int32_t generation = 0;
   std::string member_id;
   std::optional<std::string> instance_id, protocol_type, protocol;

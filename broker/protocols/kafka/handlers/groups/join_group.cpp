@@ -106,8 +106,10 @@ void start_join(const Call<JoinGroupRequest>& call, ErrorCode error) {
   auto done = call.guard(std::bind_front(answer_join_request, call, join.member.id));
   coordinator_of(context).join(
       group_key(context, call.request().group), std::move(join),
-      static_cast<std::uint64_t>(context.settings.kafka_offsets_retention.count()),
-      std::move(done));
+      static_cast<std::uint64_t>(context.settings.kafka_offsets_retention.count()), std::move(done),
+      [call] {
+        call.reduce_request({.group = call.request().group, .member_id = call.request().member_id});
+      });
 }
 
 }  // namespace

@@ -38,7 +38,8 @@ void start_sync(const Call<SyncGroupRequest>& call, ErrorCode error) {
     sync.assignments.push_back({assignment.member_id, std::string(assignment.bytes.view())});
   coordinator_of(call.context())
       .sync(group_key(call.context(), request.group), std::move(sync),
-            call.guard(std::bind_front(answer_sync_request, call)));
+            call.guard(std::bind_front(answer_sync_request, call)),
+            [call] { call.reduce_request({.group = call.request().group}); });
 }
 
 }  // namespace
