@@ -36,6 +36,10 @@ struct Settings : protocols::ConnectionSettings, config::KafkaSettings {
   std::size_t overlapping_requests = 64;
   std::size_t overlapping_bytes = 8u << 20;
 
+  // While the node's memory for output is nearly used up, a client that has read nothing for this
+  // long is closed. It is far below the usual stall timeout, because the client only repeats a
+  // Fetch.
+  Milliseconds scarce_stall_timeout{1'000};
   // The node's Produce requests may always take this much memory, however many other requests wait.
   std::size_t guaranteed_produce_bytes = 8u << 20;
   // The memory that they take, without the small ones. All connections update it.

@@ -184,7 +184,22 @@ void Connection::tick(BootTime now) {
   }
   if (input_.check_stall(now, !is_paused_))
     return fail("the rest of a request did not arrive in time, and other clients need its memory");
+  if (holds_scarce_output(now)) {
+    runtime::log_warning(
+        "{}: closed, because it has not read its socket for {} ms and the node has little memory "
+        "left for unsent responses",
+        log_name(), settings_->scarce_stall_timeout.count());
+    return close();
+  }
   if (has_stalled_output()) evict_stalled_reader();
+}
+
+// At the pool's hard limit, other consumers and all publishers would wait.
+bool Connection::holds_scarce_output(BootTime now) {
+  const service::MemoryBudget& budget = *client_.context().memory();
+  return output_.size() >= service::uncharged_bytes &&
+         stream_.output().idle_for(now) >= settings_->scarce_stall_timeout &&
+         budget.is_exhausted(service::Pool::output, budget.watermark() / 16);
 }
 
 // Kafka has no heartbeats, so this also ends a connection whose client has vanished.

@@ -44,6 +44,7 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   void on_body(ChannelNumber, const Bytes&, bool) override {}  // it has no channels
   void tick(BootTime now) override;
   bool has_been_idle(BootTime now);
+  bool holds_scarce_output(BootTime now);
 
   void on_handshake_timeout() override;
   void on_ended(const Error& why) override;

@@ -339,6 +339,25 @@ TEST_F(KafkaConnection, BeyondItsGuaranteedMemoryALargeProduceWaits) {
   EXPECT_TRUE(becomes_true([&] { return *settings_.produce_bytes == 0; }));
 }
 
+TEST_F(KafkaConnection, AStalledClientIsClosedBeforeTheMemoryForOutputIsUsedUp) {
+  settings_.stall_timeout = std::chrono::hours(1);
+  settings_.scarce_stall_timeout = Milliseconds(1);
+  connect();
+  std::vector<std::string> names;
+  MetadataRequest request;
+  request.topics.emplace();
+  while (names.size() < 100)
+    names.push_back(std::to_string(names.size()) + std::string(20'000, 'n'));
+  for (const std::string& name : names)
+    request.topics->push_back({.name = name});
+  peer_->send(frame(request));
+  const auto& budget = contexts_->all().front()->memory();
+  ASSERT_TRUE(becomes_true([&] { return budget->used(service::Pool::output) > 0; }));
+  service::Charge taken(budget, service::Pool::output);
+  taken.set(budget->room(service::Pool::output) - (8u << 20));
+  EXPECT_TRUE(becomes_true([&] { return clients().empty(); }));
+}
+
 TEST_F(KafkaConnection, ADrainFirstAnswersTheProduceRequestsThatHaveBegun) {
   door_.hold_outcomes = true;
   connect();
