@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "broker/catalog/topics/topic_directory.h"
+
 namespace warren::kafka {
 
 namespace {
@@ -25,7 +27,19 @@ struct WaitingPermissionCheck {
   std::function<void(const Verdicts&)> then;
 };
 
+Result<void> check_sees_topic(const ConnectionContext& context, std::string_view name) {
+  if (!catalog::is_topic_name(name)) return {};
+  const auto check = [&context](std::string_view stream) {
+    return context.client.login().permissions().check_any(context.catalog(), auth::Resource::queue,
+                                                          stream);
+  };
+  if (const auto topic = catalog::find_topic(context.catalog(), context.vhost(), name))
+    return check(topic->first_stream().name);
+  return check(catalog::partition_name(name, 0)) ? Result<void>() : check(name);
+}
+
 Result<void> check_one_permission(const ConnectionContext& context, const Permission& permission) {
+  if (permission.right == Right::see_topic) return check_sees_topic(context, permission.name);
   service::Login& login = context.client.login();
   if (permission.right == Right::any)
     return login.permissions().check_any(context.catalog(), permission.resource, permission.name);
@@ -35,12 +49,24 @@ Result<void> check_one_permission(const ConnectionContext& context, const Permis
   return login.may(access, permission.resource, permission.name);
 }
 
+// A request may name many missing partitions of a topic with a long name.
+bool repeats_topic(const Permission& permission, const Permission& previous) {
+  return permission.right == Right::see_topic && previous.right == Right::see_topic &&
+         permission.name.data() == previous.name.data() &&
+         permission.name.size() == previous.name.size();
+}
+
 // Continues after the verdicts that are there. Returns false if the next one must be awaited. After
 // an outage it does not wait again, because each wait could last until the authorizer's timeout.
 bool add_permission_verdicts(const ConnectionContext& context,
                              std::span<const Permission> permissions, Verdicts& verdicts) {
   bool has_met_outage = false;
-  for (const Permission& permission : permissions.subspan(verdicts.size())) {
+  for (std::size_t i = verdicts.size(); i < permissions.size(); ++i) {
+    const Permission& permission = permissions[i];
+    if (i > 0 && repeats_topic(permission, permissions[i - 1])) {
+      verdicts.push_back(verdicts.back());
+      continue;
+    }
     const std::optional<Result<void>> result =
         context.client.login().attempt([&] { return check_one_permission(context, permission); });
     if (!result && !has_met_outage) return false;
@@ -76,9 +102,11 @@ void check_permissions(ConnectionContext& context, std::span<const Permission> p
   if (add_permission_verdicts(context, permissions, verdicts)) return then(verdicts);
   const auto check = std::make_shared<WaitingPermissionCheck>();
   check->names.reserve(permissions.size());
+  std::string_view copied;
   for (const Permission& permission : permissions) {
-    if (check->names.empty() || check->names.back() != permission.name)
-      check->names.emplace_back(permission.name);
+    if (check->names.empty() || permission.name.data() != copied.data() ||
+        permission.name.size() != copied.size())
+      check->names.emplace_back(copied = permission.name);
     check->permissions.push_back({permission.right, check->names.back(), permission.resource});
   }
   check->verdicts = std::move(verdicts);

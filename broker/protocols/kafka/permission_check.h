@@ -12,7 +12,15 @@
 
 namespace warren::kafka {
 
-enum class Right : std::uint8_t { configure, write, read, any };
+enum class Right : std::uint8_t {
+  configure,
+  write,
+  read,
+  any,
+  // The name is a topic's, which need not exist. Only a user with this right may learn that a topic
+  // or a partition is missing, because others would learn which of the forbidden ones exist.
+  see_topic
+};
 
 struct Permission {
   Right right = Right::read;

@@ -27,12 +27,13 @@ void check_readable(ConnectionContext& context, PartitionStates states,
   std::vector<Permission> permissions;
   permissions.reserve(states.size());
   for (const PartitionState& state : states)
-    if (state.stream) permissions.push_back({Right::read, catalog.queue(state.stream)->name});
+    permissions.push_back(state.stream ? Permission{Right::read, catalog.queue(state.stream)->name}
+                                       : Permission{Right::see_topic, state.missing_from});
   auto decided = [states = std::move(states),
                   then = std::move(then)](const Verdicts& verdicts) mutable {
     std::size_t next = 0;
     for (PartitionState& state : states) {
-      const Verdict verdict = state.stream ? verdicts[next++] : Verdict::allowed;
+      const Verdict verdict = verdicts[next++];
       if (verdict == Verdict::denied) state.error = ErrorCode::topic_authorization_failed;
       if (verdict == Verdict::unavailable) state.error = partition_unavailable;
     }

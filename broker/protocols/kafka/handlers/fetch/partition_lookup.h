@@ -29,13 +29,16 @@ std::optional<PartitionStates> find_partitions(ConnectionContext& context, const
   states.reserve(count);
   for (const auto& asked : topics) {
     const auto topic = catalog::find_topic(context.catalog(), context.vhost(), asked.name);
-    for (const auto& partition : asked.partitions)
+    for (const auto& partition : asked.partitions) {
       states.push_back(partition_state_of(topic ? topic->partition(partition.index) : nullptr));
+      if (!states.back().stream) states.back().missing_from = asked.name;
+    }
   }
   return states;
 }
 
-// Sets the error of those that the user may not read. `then` runs as for check_permissions().
+// Sets the error of those that the user may not read, or may not know to be missing. `then` runs
+// as for check_permissions().
 // REQUIRES: they were found in the present catalog.
 void check_readable(ConnectionContext& context, PartitionStates states,
                     std::function<void(PartitionStates)> then);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "broker/protocols/kafka/codec/error_code.h"
@@ -19,6 +20,7 @@ struct PartitionState {
   ErrorCode error = ErrorCode::none;
   bool is_paused = false;  // according to this node's catalog
   std::optional<queue_group::LogExtent> extent{};
+  std::string_view missing_from{};  // without a stream: the topic's name in the request
 
   bool has_failed() const { return error != ErrorCode::none; }
 };

@@ -14,10 +14,6 @@ namespace warren::kafka {
 
 namespace {
 
-// No topic's name is this long. A longer one would be hashed and matched for each of its
-// partitions.
-constexpr std::size_t checked_topic_name_bytes = 256;
-
 struct ConnectionCoordinator final : ConnectionPart {
   explicit ConnectionCoordinator(ConnectionContext& context)
       : coordinator(coordinator_ports(context)), ran_at(context.node().reactor().now()) {
@@ -123,22 +119,20 @@ void check_group(ConnectionContext& context, std::string_view name, Right right,
                [then = std::move(then)](const ErrorCodes& errors) { then(errors.front()); });
 }
 
-// Only a user who may read a topic learns that it lacks a partition.
 void check_partitions(ConnectionContext& context, std::vector<PartitionAccess> partitions,
                       std::function<void(const std::vector<PartitionAccess>&)> then) {
   std::vector<Permission> permissions;
   permissions.reserve(partitions.size());
   std::optional<catalog::Topic> topic;
   for (PartitionAccess& one : partitions) {
-    const std::string_view name = one.topic.substr(0, checked_topic_name_bytes);
-    if (!topic || topic->name() != name)
-      topic = catalog::find_topic(context.catalog(), context.vhost(), name);
+    if (!topic || topic->name() != one.topic)
+      topic = catalog::is_topic_name(one.topic)
+                  ? catalog::find_topic(context.catalog(), context.vhost(), one.topic)
+                  : std::nullopt;
     const catalog::QueueInfo* stream = topic ? topic->partition(one.partition) : nullptr;
-    if (stream != nullptr)
-      one.stream = stream->id;
-    else if (topic)
-      stream = &topic->first_stream();
-    permissions.push_back({Right::read, stream != nullptr ? std::string_view(stream->name) : name});
+    if (stream != nullptr) one.stream = stream->id;
+    permissions.push_back(stream != nullptr ? Permission{Right::read, stream->name}
+                                            : Permission{Right::see_topic, one.topic});
   }
   check_permissions(
       context, permissions,

@@ -79,6 +79,8 @@ PendingProduce::PendingProduce(Call<ProduceRequest> call, std::vector<Permission
   permissions.reserve(partitions);
   for (const ProduceRequest::Topic& topic : request.topics)
     add_topic(topic, permissions);
+  for (const Missing& missing : missing_)
+    permissions.push_back({Right::see_topic, missing.topic});
   undecided_ = writes_.size();
   memory_.set(request.topics.size() * sizeof(ProduceResponse::Topic) +
               partitions * (sizeof(PartitionWrite) + sizeof(ProduceResponse::Partition) +
@@ -101,6 +103,7 @@ void PendingProduce::add_topic(const ProduceRequest::Topic& topic,
     const catalog::QueueInfo* stream = found ? found->partition(partition.index) : nullptr;
     if (refusal || stream == nullptr) {
       set_error(result, refusal ? *refusal : unknown_partition_error());
+      if (!refusal) missing_.push_back({topic.name, &result});
       continue;
     }
     Bytes batch = partition.records.value_or(Bytes());
@@ -136,6 +139,10 @@ void PendingProduce::succeed(PartitionWrite& write, const queue::Outcome& outcom
 void PendingProduce::fail(PartitionWrite& write, ProduceError error) {
   set_error(*write.result, std::move(error));
   finish(write);
+}
+
+void PendingProduce::hide_missing(std::size_t number, ProduceError error) {
+  set_error(*missing_[number].result, std::move(error));
 }
 
 void PendingProduce::finish(PartitionWrite& write) {

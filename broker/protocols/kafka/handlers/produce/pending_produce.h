@@ -36,8 +36,9 @@ class PendingProduce {
   // More than fit into a request of 4 MiB, unless their batches are invalid.
   static constexpr std::size_t max_partitions = 65'536;
 
-  // Looks the partitions up. Appends the permission of each write, whose name lives as long as the
-  // catalog. REQUIRES: the call is open, and has at most `max_partitions`.
+  // Looks the partitions up. Appends the permission of each write, and then one for each missing
+  // partition. Their names live as long as the catalog and the request. REQUIRES: the call is open,
+  // and has at most `max_partitions`.
   PendingProduce(Call<ProduceRequest> call, std::vector<Permission>& permissions);
 
   std::span<PartitionWrite> writes() { return writes_; }
@@ -48,10 +49,17 @@ class PendingProduce {
   // Call one of these for each write, once. REQUIRES: the outcome is `ok` or `repeated`.
   void succeed(PartitionWrite& write, const queue::Outcome& outcome);
   void fail(PartitionWrite& write, ProduceError error);
+  // Replaces the error of a missing partition, which is given by its number among those.
+  void hide_missing(std::size_t number, ProduceError error);
   // Does nothing while a write is undecided, or if the request is answered.
   void answer_if_decided();
 
  private:
+  struct Missing {
+    std::string_view topic;
+    ProduceResponse::Partition* result = nullptr;
+  };
+
   void add_topic(const ProduceRequest::Topic& topic, std::vector<Permission>& permissions);
   void set_error(ProduceResponse::Partition& result, ProduceError error);
   void finish(PartitionWrite& write);
@@ -61,6 +69,7 @@ class PendingProduce {
   ProduceResponse response_;
   std::vector<records::kafka::BatchRules> rules_;  // of each topic that exists and has partitions
   std::vector<PartitionWrite> writes_;
+  std::vector<Missing> missing_;
   std::size_t undecided_ = 0;
   std::size_t refused_records_ = 0;  // that the response names
   BootTime deadline_{};

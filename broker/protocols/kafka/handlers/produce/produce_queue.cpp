@@ -32,14 +32,13 @@ ProduceError refusal_error(records::kafka::BatchRefusal refusal, std::string_vie
           std::move(refusal.records)};
 }
 
-ProduceError permission_error(Verdict verdict, const service::Client& client, QueueId id) {
+// It names no stream, because it is also the answer for a topic that does not exist.
+ProduceError permission_error(Verdict verdict) {
   if (verdict == Verdict::unavailable)
     return {ErrorCode::not_enough_replicas,
             "the write permission cannot be checked, because its server is unavailable"};
-  const catalog::QueueInfo* stream = client.context().catalog().queue(id);
-  if (stream == nullptr) return unknown_partition_error();
   return {ErrorCode::topic_authorization_failed,
-          fmt::format("the user has no write permission for stream '{}'", stream->name)};
+          "the user has no write permission for the partition's stream"};
 }
 
 }  // namespace
@@ -70,9 +69,12 @@ PartitionWrite* ProduceQueue::seek(std::uint64_t& number) const {
 }
 
 void ProduceQueue::add(std::shared_ptr<PendingProduce> request, const Verdicts& verdicts) {
-  for (std::size_t i = 0; i < verdicts.size(); ++i)
-    if (PartitionWrite& write = request->writes()[i]; verdicts[i] != Verdict::allowed)
-      fail(*request, write, permission_error(verdicts[i], client_, write.target.stream));
+  const std::span<PartitionWrite> writes = request->writes();
+  for (std::size_t i = writes.size(); i < verdicts.size(); ++i)
+    if (verdicts[i] != Verdict::allowed)
+      request->hide_missing(i - writes.size(), permission_error(verdicts[i]));
+  for (std::size_t i = 0; i < writes.size(); ++i)
+    if (verdicts[i] != Verdict::allowed) fail(*request, writes[i], permission_error(verdicts[i]));
   request->answer_if_decided();
   if (!request->is_decided() && !client_.context().alarm().empty()) client_.on_publish_in_alarm();
   requests_.push_back(std::move(request));

@@ -20,7 +20,7 @@ class ProduceQueue final : public ConnectionPart, private service::BatchSender::
  public:
   explicit ProduceQueue(ConnectionContext& context);
 
-  // `verdicts` has the permission of each of its writes.
+  // `verdicts` are those of the permissions that its constructor has listed.
   void add(std::shared_ptr<PendingProduce> request, const Verdicts& verdicts);
 
   void on_tick(BootTime now) override;

@@ -39,9 +39,13 @@ class RecordDeletion : public std::enable_shared_from_this<RecordDeletion> {
       auto& results = response_.topics.back().partitions;
       results.reserve(wanted.partitions.size());  // targets point into it
       for (const auto& [index, offset] : wanted.partitions) {
-        results.push_back({.index = index, .error = ErrorCode::unknown_topic_or_partition});
+        results.push_back({.index = index, .error = ErrorCode::request_timed_out});
         const catalog::QueueInfo* stream = topic ? topic->partition(index) : nullptr;
-        if (stream == nullptr) continue;
+        if (stream == nullptr) {
+          permissions.push_back({Right::see_topic, wanted.name});
+          targets_.push_back({.result = &results.back()});
+          continue;
+        }
         permissions.push_back({Right::configure, stream->name});
         const bool only_compacts = topic->settings().compacts && !topic->settings().deletes;
         targets_.push_back({stream->id, offset, only_compacts, &results.back()});
@@ -55,7 +59,7 @@ class RecordDeletion : public std::enable_shared_from_this<RecordDeletion> {
 
  private:
   struct Target {
-    QueueId stream;
+    QueueId stream{};  // unset if there is no such partition
     std::int64_t offset = 0;
     bool only_compacts = false;
     DeleteRecordsResponse::Partition* result = nullptr;
@@ -64,6 +68,7 @@ class RecordDeletion : public std::enable_shared_from_this<RecordDeletion> {
   static ErrorCode refusal_of(const Target& target, Verdict verdict) {
     if (verdict == Verdict::denied) return ErrorCode::topic_authorization_failed;
     if (verdict == Verdict::unavailable) return ErrorCode::request_timed_out;
+    if (!target.stream) return ErrorCode::unknown_topic_or_partition;
     if (target.only_compacts) return ErrorCode::policy_violation;
     return target.offset < DeleteRecordsRequest::all_records ? ErrorCode::offset_out_of_range
                                                              : ErrorCode::none;

@@ -8,24 +8,24 @@ namespace warren::kafka {
 
 namespace {
 
-// `decisive` settles the result. Without it, an unavailable authorizer leaves the result open.
-Verdict combined_verdict(std::span<const Verdict> verdicts, Verdict decisive, Verdict otherwise) {
-  if (std::ranges::count(verdicts, decisive) != 0) return decisive;
-  return std::ranges::count(verdicts, Verdict::unavailable) != 0 ? Verdict::unavailable : otherwise;
+// Without a denial, an unavailable authorizer leaves the result open.
+Verdict combined_verdict(std::span<const Verdict> verdicts) {
+  for (const Verdict decisive : {Verdict::denied, Verdict::unavailable})
+    if (std::ranges::count(verdicts, decisive) != 0) return decisive;
+  return Verdict::allowed;
 }
 
 }  // namespace
 
 void TopicAccess::add_use(const catalog::Topic& topic, Right right) {
   needs_.push_back({right, topic.first_stream().name});
-  items_.push_back({needs_.size()});
+  item_ends_.push_back(needs_.size());
 }
 
 void TopicAccess::add_unknown(std::string_view name) {
   if (!catalog::is_topic_name(name)) return add_allowed();
-  needs_.push_back({Right::any, catalog::partition_name(name, 0)});
-  needs_.push_back({Right::any, std::string(name)});
-  items_.push_back({needs_.size(), true});
+  needs_.push_back({Right::see_topic, std::string(name)});
+  item_ends_.push_back(needs_.size());
 }
 
 void TopicAccess::add_change(const catalog::Topic& topic, std::uint32_t partitions) {
@@ -35,7 +35,7 @@ void TopicAccess::add_change(const catalog::Topic& topic, std::uint32_t partitio
     needs_.push_back({Right::configure, stream->name});
   for (std::uint32_t number = topic.partition_count(); number < partitions; ++number)
     needs_.push_back({Right::configure, catalog::partition_name(topic.name(), number)});
-  items_.push_back({needs_.size()});
+  item_ends_.push_back(needs_.size());
 }
 
 void TopicAccess::add_creation(std::string_view name, std::uint32_t partitions) {
@@ -43,7 +43,7 @@ void TopicAccess::add_creation(std::string_view name, std::uint32_t partitions) 
   needs_.push_back({Right::configure, std::string(name), auth::Resource::exchange});
   for (std::uint32_t number = 0; number < partitions; ++number)
     needs_.push_back({Right::configure, catalog::partition_name(name, number)});
-  items_.push_back({needs_.size()});
+  item_ends_.push_back(needs_.size());
 }
 
 void TopicAccess::check(ConnectionContext& context,
@@ -52,15 +52,12 @@ void TopicAccess::check(ConnectionContext& context,
   permissions.reserve(needs_.size());
   for (const Need& need : needs_)
     permissions.push_back({need.right, need.name, need.resource});
-  auto combine = [items = items_, then = std::move(then)](const Verdicts& of_needs) {
+  auto combine = [ends = item_ends_, then = std::move(then)](const Verdicts& of_needs) {
     Verdicts verdicts;
     std::size_t begin = 0;
-    for (const Item& item : items) {
-      const auto own = std::span(of_needs).subspan(begin, item.end - begin);
-      verdicts.push_back(item.needs_only_one
-                             ? combined_verdict(own, Verdict::allowed, Verdict::denied)
-                             : combined_verdict(own, Verdict::denied, Verdict::allowed));
-      begin = item.end;
+    for (const std::size_t end : ends) {
+      verdicts.push_back(combined_verdict(std::span(of_needs).subspan(begin, end - begin)));
+      begin = end;
     }
     then(verdicts);
   };

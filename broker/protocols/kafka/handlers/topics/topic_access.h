@@ -17,7 +17,7 @@ namespace warren::kafka {
 // Each of the add functions adds one item.
 class TopicAccess {
  public:
-  void add_allowed() { items_.push_back({needs_.size()}); }
+  void add_allowed() { item_ends_.push_back(needs_.size()); }
   // The permission on the topic's first stream stands for the whole topic.
   void add_use(const catalog::Topic& topic, Right right);
   // Whether the user may learn that the topic does not exist.
@@ -35,13 +35,9 @@ class TopicAccess {
     std::string name;
     auth::Resource resource = auth::Resource::queue;
   };
-  struct Item {
-    std::size_t end = 0;  // of its needs
-    bool needs_only_one = false;
-  };
 
   std::vector<Need> needs_;
-  std::vector<Item> items_;
+  std::vector<std::size_t> item_ends_;  // in `needs_`
 };
 
 }  // namespace warren::kafka

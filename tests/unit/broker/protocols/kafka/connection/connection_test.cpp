@@ -385,7 +385,7 @@ TEST_F(KafkaConnection, ALateAuthorizerDoesNotReorderRequests) {
   EXPECT_EQ(produce_error(5), ErrorCode::none);
 }
 
-TEST_F(KafkaConnection, AHugeTopicNameIsNotCheckedWholeForEachPartition) {
+TEST_F(KafkaConnection, AHugeTopicNameIsNotSentToTheAuthorizer) {
   connect();
   ASSERT_EQ(log_in("late", "late").error, ErrorCode::none);
   const std::string name(32'000, 'n');
@@ -395,10 +395,9 @@ TEST_F(KafkaConnection, AHugeTopicNameIsNotCheckedWholeForEachPartition) {
   commit.topics.back().partitions.resize(1000);
   peer_->send(frame(commit));
   decide(auth::Decision::allowed);
-  decide(auth::Decision::allowed);
   EXPECT_EQ(expect<OffsetCommitRequest>().topics.at(0).partitions.at(999).error,
             ErrorCode::unknown_topic_or_partition);
-  EXPECT_TRUE(becomes_true([&] { return backend_->longest_name == 256; }));
+  EXPECT_TRUE(becomes_true([&] { return backend_->longest_name == 1; }));
 }
 
 TEST_F(KafkaConnection, AnAuthorizersOutageIsNotADenial) {
