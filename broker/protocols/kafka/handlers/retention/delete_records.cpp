@@ -11,6 +11,7 @@
 #include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
 #include "broker/protocols/kafka/permission_check.h"
+#include "broker/protocols/kafka/request_timeout.h"
 #include "broker/service/audit/actions.h"
 #include "broker/service/audit/audit_log.h"
 #include "broker/service/log/stream_calls.h"
@@ -51,6 +52,8 @@ class RecordDeletion : public std::enable_shared_from_this<RecordDeletion> {
         targets_.push_back({stream->id, offset, only_compacts, &results.back()});
       }
     }
+    context.part<RequestTimeout>().start(
+        call_.request().timeout_ms, std::bind_front(&RecordDeletion::answer, shared_from_this()));
     check_permissions(context, permissions,
                       call_.guard([self = shared_from_this()](const Verdicts& verdicts) {
                         self->trim_all(verdicts);
@@ -83,10 +86,19 @@ class RecordDeletion : public std::enable_shared_from_this<RecordDeletion> {
   void trim_all(const Verdicts& verdicts) {
     for (std::size_t i = 0; i < targets_.size(); ++i) {
       const Target& target = targets_[i];
-      target.result->error = refusal_of(target, verdicts[i]);
-      if (target.result->error == ErrorCode::none) trim(target);
+      if (const ErrorCode refusal = refusal_of(target, verdicts[i]); refusal != ErrorCode::none)
+        target.result->error = refusal;
+      else
+        trim(target);
     }
-    if (pending_ == 0) call_.answer(response_);
+    if (pending_ == 0) answer();
+  }
+
+  // A partition that is still undecided has the error request_timed_out.
+  void answer() {
+    if (!call_.is_open()) return;
+    call_.context().part<RequestTimeout>().cancel();
+    call_.answer(response_);
   }
 
   void audit(const queue::StreamTrim& trim) const {
@@ -113,8 +125,8 @@ class RecordDeletion : public std::enable_shared_from_this<RecordDeletion> {
           else if (trim.below && *start < *trim.below)
             result->error = ErrorCode::offset_out_of_range;
           else
-            result->start_offset = static_cast<std::int64_t>(start->value);
-          if (--self->pending_ == 0) self->call_.answer(self->response_);
+            *result = {result->index, static_cast<std::int64_t>(start->value)};
+          if (--self->pending_ == 0) self->answer();
         });
   }
 

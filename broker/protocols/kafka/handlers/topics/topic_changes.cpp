@@ -5,6 +5,7 @@
 #include <optional>
 #include <variant>
 
+#include "broker/protocols/kafka/request_timeout.h"
 #include "broker/service/audit/audit_log.h"
 
 namespace warren::kafka {
@@ -36,14 +37,31 @@ class ChangeSubmitter : public std::enable_shared_from_this<ChangeSubmitter> {
  public:
   ChangeSubmitter(std::function<ConnectionContext*()> connection, std::vector<TopicChange> changes,
                   TopicsChanged done)
-      : connection_(std::move(connection)), changes_(std::move(changes)), done_(std::move(done)) {}
+      : connection_(std::move(connection)),
+        changes_(std::move(changes)),
+        is_decided_(changes_.size()),
+        done_(std::move(done)) {}
 
   void start(const Verdicts& verdicts, bool only_validates) {
-    for (std::size_t i = 0; i < changes_.size(); ++i)
+    for (std::size_t i = 0; i < changes_.size(); ++i) {
       if (verdicts[i] != Verdict::allowed)
         changes_[i] = std::unexpected(access_error_of(verdicts[i]));
+      is_decided_[i] = !changes_[i];
+    }
     if (only_validates) next_ = changes_.size();
     submit_more();
+  }
+
+  // It answers the call, so nothing further is submitted.
+  void expire() const {
+    if (connection_() == nullptr) return;
+    const TopicError error{
+        ErrorCode::request_timed_out,
+        "the change was not finished within the request's timeout, and may still take effect"};
+    std::vector<TopicChange> results(changes_.size(), std::unexpected(error));
+    for (std::size_t i = 0; i < changes_.size(); ++i)
+      if (is_decided_[i]) results[i] = changes_[i];
+    done_(results);
   }
 
  private:
@@ -58,7 +76,9 @@ class ChangeSubmitter : public std::enable_shared_from_this<ChangeSubmitter> {
       if (change && timeout_) change = std::unexpected(*timeout_);
       if (change) submit(*context, next_ - 1);
     }
-    if (undecided_partitions_ == 0) done_(changes_);
+    if (undecided_partitions_ > 0) return;
+    context->part<RequestTimeout>().cancel();
+    done_(changes_);
   }
 
   void submit(const ConnectionContext& context, std::size_t index) {
@@ -73,6 +93,7 @@ class ChangeSubmitter : public std::enable_shared_from_this<ChangeSubmitter> {
   void on_decided(std::size_t index, const Result<catalog::Outcome>& outcome) {
     TopicChange& change = changes_[index];
     undecided_partitions_ -= partitions_changed_by(*change);
+    is_decided_[index] = true;
     // Without a quorum, every further command would wait as long.
     if (!outcome) timeout_ = TopicError{ErrorCode::request_timed_out, outcome.error().text};
     if (const auto failure = outcome ? failure_of(*change, *outcome) : timeout_)
@@ -82,6 +103,7 @@ class ChangeSubmitter : public std::enable_shared_from_this<ChangeSubmitter> {
 
   const std::function<ConnectionContext*()> connection_;
   std::vector<TopicChange> changes_;
+  std::vector<bool> is_decided_;
   const TopicsChanged done_;
   std::size_t next_ = 0, undecided_partitions_ = 0;
   std::optional<TopicError> timeout_;
@@ -90,7 +112,7 @@ class ChangeSubmitter : public std::enable_shared_from_this<ChangeSubmitter> {
 }  // namespace
 
 void change_topics(std::function<ConnectionContext*()> connection, TopicPlan plan,
-                   bool only_validates, TopicsChanged done) {
+                   bool only_validates, std::int32_t timeout_ms, TopicsChanged done) {
   ConnectionContext& context = *connection();
   // The plan may rest on an outdated catalog. Clients repeat the request after this error.
   if (!context.node().definitions().may_route()) {
@@ -100,6 +122,7 @@ void change_topics(std::function<ConnectionContext*()> connection, TopicPlan pla
   }
   const auto submitter = std::make_shared<ChangeSubmitter>(
       std::move(connection), std::move(plan.changes), std::move(done));
+  context.part<RequestTimeout>().start(timeout_ms, [submitter] { submitter->expire(); });
   plan.access.check(context, [submitter, only_validates](const Verdicts& verdicts) {
     submitter->start(verdicts, only_validates);
   });
