@@ -65,6 +65,7 @@ struct ConnectionContext {
   // Nothing is destroyed during the call.
   std::function<void(const std::string& reason)> fail;
   Handshake* handshake = nullptr;
+  std::uint64_t started_requests = 0;
   service::CallbackGuard callbacks{};  // cut when the calls end, before the parts are destroyed
   ConnectionParts parts{};
 

@@ -12,14 +12,6 @@ namespace warren::kafka {
 
 namespace {
 
-// Keeps further requests of the connection from starting.
-struct PermissionWaits final : ConnectionPart {
-  explicit PermissionWaits(ConnectionContext&) {}
-  bool is_busy() const override { return count > 0; }
-
-  std::size_t count = 0;
-};
-
 struct WaitingPermissionCheck {
   std::vector<std::string> names;  // which the permissions point to
   std::vector<Permission> permissions;
@@ -59,8 +51,8 @@ bool repeats_topic(const Permission& permission, const Permission& previous) {
 // Continues after the verdicts that are there. Returns false if the next one must be awaited. After
 // an outage it does not wait again, because each wait could last until the authorizer's timeout.
 bool add_permission_verdicts(const ConnectionContext& context,
-                             std::span<const Permission> permissions, Verdicts& verdicts) {
-  bool has_met_outage = false;
+                             std::span<const Permission> permissions, Verdicts& verdicts,
+                             bool may_wait) {
   for (std::size_t i = verdicts.size(); i < permissions.size(); ++i) {
     const Permission& permission = permissions[i];
     if (i > 0 && repeats_topic(permission, permissions[i - 1])) {
@@ -69,12 +61,12 @@ bool add_permission_verdicts(const ConnectionContext& context,
     }
     const std::optional<Result<void>> result =
         context.client.login().attempt([&] { return check_one_permission(context, permission); });
-    if (!result && !has_met_outage) return false;
+    if (!result && may_wait) return false;
     if (result && result->has_value()) {
       verdicts.push_back(Verdict::allowed);
     } else if (!result || service::is_due_to_outage(result->error())) {
       verdicts.push_back(Verdict::unavailable);
-      has_met_outage = true;
+      may_wait = false;
     } else {
       verdicts.push_back(Verdict::denied);
     }
@@ -82,16 +74,48 @@ bool add_permission_verdicts(const ConnectionContext& context,
   return true;
 }
 
-void await_permission_verdicts(ConnectionContext& context,
-                               const std::shared_ptr<WaitingPermissionCheck>& check) {
-  context.client.login().when_decided(context.callbacks.guard([&context, check] {
-    if (!add_permission_verdicts(context, check->permissions, check->verdicts))
-      return await_permission_verdicts(context, check);
-    --context.part<PermissionWaits>().count;
-    context.client.work_budget().touch();
+// Has the check that waits for the authorizer, and keeps further requests from starting meanwhile.
+class PermissionWait final : public ConnectionPart {
+ public:
+  explicit PermissionWait(ConnectionContext& context) : context_(context) {}
+
+  bool is_busy() const override { return check_ != nullptr; }
+  bool is_overdue() const {
+    return request_ == context_.started_requests && context_.node().reactor().now() >= deadline_;
+  }
+  void on_tick(BootTime) override {
+    if (check_ && is_overdue() && !context_.callbacks.is_cut()) resume();
+  }
+
+  void begin(std::shared_ptr<WaitingPermissionCheck> check) {
+    CHECK(!check_, "a connection waits for two checks of permissions");
+    if (std::exchange(request_, context_.started_requests) != context_.started_requests)
+      deadline_ = context_.node().reactor().now() + context_.settings.authorizer_time_limit;
+    check_ = std::move(check);
+    await_decision();
+  }
+
+ private:
+  void await_decision() {
+    context_.client.login().when_decided(
+        context_.callbacks.guard([this, awaited = std::weak_ptr(check_)] {
+          if (!awaited.expired()) resume();
+        }));
+  }
+
+  void resume() {
+    if (!add_permission_verdicts(context_, check_->permissions, check_->verdicts, !is_overdue()))
+      return await_decision();
+    const std::shared_ptr<WaitingPermissionCheck> check = std::exchange(check_, nullptr);
+    context_.client.work_budget().touch();
     check->then(check->verdicts);
-  }));
-}
+  }
+
+  ConnectionContext& context_;
+  std::shared_ptr<WaitingPermissionCheck> check_;
+  std::uint64_t request_ = 0;  // to which the deadline belongs
+  BootTime deadline_ = never;
+};
 
 }  // namespace
 
@@ -99,7 +123,7 @@ void check_permissions(ConnectionContext& context, std::span<const Permission> p
                        std::function<void(const Verdicts&)> then) {
   Verdicts verdicts;
   verdicts.reserve(permissions.size());
-  if (add_permission_verdicts(context, permissions, verdicts)) return then(verdicts);
+  if (add_permission_verdicts(context, permissions, verdicts, true)) return then(verdicts);
   const auto check = std::make_shared<WaitingPermissionCheck>();
   check->names.reserve(permissions.size());
   std::string_view copied;
@@ -111,8 +135,11 @@ void check_permissions(ConnectionContext& context, std::span<const Permission> p
   }
   check->verdicts = std::move(verdicts);
   check->then = std::move(then);
-  ++context.part<PermissionWaits>().count;
-  await_permission_verdicts(context, check);
+  context.part<PermissionWait>().begin(check);
+}
+
+bool has_outwaited_authorizer(ConnectionContext& context) {
+  return context.part<PermissionWait>().is_overdue();
 }
 
 }  // namespace warren::kafka

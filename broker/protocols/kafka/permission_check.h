@@ -31,7 +31,8 @@ struct Permission {
 enum class Verdict : std::uint8_t {
   allowed,
   denied,
-  unavailable  // the authorizer's server is down: answer with an error that clients retry
+  unavailable  // the authorizer's server is down or too slow: answer with an error that clients
+               // retry
 };
 
 // Has one verdict for each permission, in their order.
@@ -42,5 +43,9 @@ using Verdicts = std::vector<Verdict>;
 // run if the connection closes first.
 void check_permissions(ConnectionContext& context, std::span<const Permission> permissions,
                        std::function<void(const Verdicts&)> then);
+
+// True if the current request has waited for Settings::authorizer_time_limit. Its permissions that
+// were undecided by then are unavailable.
+bool has_outwaited_authorizer(ConnectionContext& context);
 
 }  // namespace warren::kafka

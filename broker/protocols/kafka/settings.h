@@ -36,6 +36,9 @@ struct Settings : protocols::ConnectionSettings, config::KafkaSettings {
   std::size_t overlapping_requests = 64;
   std::size_t overlapping_bytes = 8u << 20;
 
+  // How long one request waits for an authorizer, over all its permissions. Clients give up after
+  // 30 s.
+  Milliseconds authorizer_time_limit{20'000};
   // While the node's memory for output is nearly used up, a client that has read nothing for this
   // long is closed. It is far below the usual stall timeout, because the client only repeats a
   // Fetch.

@@ -143,6 +143,7 @@ void Connection::start_request(const Bytes& payload) {
     return fail(fmt::format("a {} request of version {} is malformed, or has too many elements",
                             api.name, frame->version));
   calls_.add(call, api.name);
+  ++context_.started_requests;
   type->serve(call);
 }
 

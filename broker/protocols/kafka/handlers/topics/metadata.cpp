@@ -90,6 +90,12 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
   }
 
   void on_verdicts(const Verdicts& verdicts) {
+    // The response cannot say that its list is incomplete.
+    if (lists_all_ && has_outwaited_authorizer(context()) &&
+        std::ranges::count(verdicts, Verdict::unavailable) > 0)
+      return context().fail(
+          "the authorizer was too slow for a listing of all topics: name the topics, or put the "
+          "cache back end in front of it");
     for (std::size_t i = 0; i < rows_.size(); ++i) {
       if (verdicts[i] == Verdict::denied) rows_[i].error = ErrorCode::topic_authorization_failed;
       if (verdicts[i] == Verdict::unavailable) rows_[i].error = ErrorCode::leader_not_available;

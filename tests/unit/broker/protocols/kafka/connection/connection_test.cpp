@@ -400,6 +400,32 @@ TEST_F(KafkaConnection, AHugeTopicNameIsNotSentToTheAuthorizer) {
   EXPECT_TRUE(becomes_true([&] { return backend_->longest_name == 1; }));
 }
 
+TEST_F(KafkaConnection, ARequestWaitsForItsAuthorizerOnlyUpToATimeLimit) {
+  settings_.authorizer_time_limit = Milliseconds(20);
+  connect();
+  ASSERT_EQ(log_in("late", "late").error, ErrorCode::none);
+  peer_->send(produce());
+  EXPECT_EQ(produce_error(), ErrorCode::not_enough_replicas);
+  decide(auth::Decision::allowed);
+  door_.run([] {});
+  peer_->send(produce());
+  EXPECT_EQ(produce_error(), ErrorCode::none);
+  EXPECT_TRUE(has_stored(1));
+  peer_->send(frame(MetadataRequest{}));
+  EXPECT_EQ(receive(), "") << "the listing would lack the topic t";
+}
+
+TEST_F(KafkaConnection, AChangeOfTopicsEndsAtItsTimeoutAndIsNotMadeLater) {
+  connect();
+  ASSERT_EQ(log_in("late", "late").error, ErrorCode::none);
+  peer_->send(frame(DeleteTopicsRequest{.names = {"s"}, .timeout_ms = 1}, 5));
+  EXPECT_EQ(expect<DeleteTopicsRequest>(0, 5).topics.at(0).error, ErrorCode::request_timed_out);
+  decide(auth::Decision::allowed);
+  peer_->send(produce());
+  decide(auth::Decision::allowed);
+  EXPECT_EQ(produce_error(), ErrorCode::none);
+}
+
 TEST_F(KafkaConnection, AnAuthorizersOutageIsNotADenial) {
   connect();
   ASSERT_EQ(log_in("late", "late").error, ErrorCode::none);
