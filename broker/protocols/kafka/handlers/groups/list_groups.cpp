@@ -11,6 +11,7 @@
 #include "broker/protocols/kafka/codec/messages/group_tools.h"
 #include "broker/protocols/kafka/handlers/groups/group_requests.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
+#include "broker/runtime/log.h"
 
 namespace warren::kafka {
 
@@ -72,9 +73,17 @@ class ListGroups : public std::enable_shared_from_this<ListGroups> {
             {group.name, group.protocol_type, state_name(group.state), classic_group_type});
   }
 
+  // Kafka leaves out the groups of an offline coordinator too. An error would hide all other groups
+  // of this broker, because clients then ignore the list.
   void check(const ErrorCodes& errors) {
-    if (std::ranges::count(errors, ErrorCode::none) < std::ssize(errors))
+    const auto silent = std::ssize(errors) - std::ranges::count(errors, ErrorCode::none);
+    if (silent == std::ssize(errors))
       return call_.answer({.error = ErrorCode::coordinator_not_available});
+    if (silent > 0)
+      runtime::log_warning(
+          "connection {}: its list of Kafka groups is incomplete, because {} of {} Raft groups "
+          "did not answer: check that a quorum of their replicas is running",
+          call_.context().client.name(), silent, errors.size());
     std::vector<std::string_view> names;
     for (const ListGroupsResponse::Group& group : groups_)
       names.push_back(group.name);
