@@ -286,6 +286,10 @@ auto TopicPlanner::leaders_of(const Replicas& assignments) const -> Planned<std:
       return invalid_assignment(fmt::format(
           "each partition from 0 on needs the same number of different brokers, at most {}",
           replication_factor_));
+    for (const std::int32_t id : brokers)
+      if (catalog_.node(node_of(id)) == nullptr)
+        return invalid_assignment(
+            fmt::format("there is no broker {}: use the ids in the cluster's metadata", id));
     const NodeId leader = node_of(brokers.front());
     bool leads = false, has_all = true;
     for (const catalog::GroupInfo& group : roster.groups) {
@@ -296,7 +300,11 @@ auto TopicPlanner::leaders_of(const Replicas& assignments) const -> Planned<std:
       for (const std::int32_t id : brokers)
         has_all = has_all && group.desired_on(node_of(id)) != nullptr;
     }
-    if (!leads || !has_all)
+    if (!leads)
+      return invalid_assignment(fmt::format(
+          "broker {} leads no queue group: name another one first, or omit the assignment",
+          brokers.front()));
+    if (!has_all)
       return invalid_assignment(fmt::format(
           "brokers {} do not share the queue groups that the first leads: omit the assignment",
           fmt::join(brokers, ", ")));
