@@ -1,5 +1,5 @@
 // Columns of a session batch for what few of its publishes have: which of the publishes, rising,
-// and the value. A message without any of it costs nothing. Behind command_codec.cpp. Pure.
+// and the value. A message without any of it costs nothing. Behind command_codec.h. Pure.
 #pragma once
 
 #include <cstdint>
