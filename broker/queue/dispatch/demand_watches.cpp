@@ -95,10 +95,13 @@ void DemandWatches::poll(Poll& out) {
   for (const QueueId queue : changed_) {
     Watched& watched = queues_.at(queue);
     std::vector<Watch>& watches = watched.watches;
+    // If the queue has moved, its links must ask another group.
+    const bool may_wait = !context_.queues.is_gone(queue);
     std::optional<BootTime> deadline;
     for (auto watch = watches.begin(); watch != watches.end();) {
       const bool wants = wants_messages(*watch);
-      if (wants == watch->question.is_consuming && context_.term.now() < watch->deadline) {
+      if (may_wait && wants == watch->question.is_consuming &&
+          context_.term.now() < watch->deadline) {
         deadline = earliest_of({deadline, watch->deadline, watch->linger_ends});
         ++watch;
       } else {

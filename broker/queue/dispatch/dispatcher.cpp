@@ -120,6 +120,9 @@ void Dispatcher::on_applied(const Effects& effects, BootTime now) {
     on_move(notice);
   for (QueueId id : effects.removed)
     if (DispatchQueue* queue = queues.find(id)) on_removed(*queue);
+  for (const auto* gone : {&effects.sealed, &effects.removed})
+    for (QueueId id : *gone)
+      demand_.on_changed(id);
   limits_.end_apply();
 }
 
@@ -159,7 +162,6 @@ void Dispatcher::on_removed(DispatchQueue& queue) {
   hold_.on_removed(queue.id);
   limits_.on_removed(queue);
   retries_.on_removed(queue);
-  demand_.on_changed(queue.id);
   context_.queues.erase(queue.id);
 }
 
