@@ -177,7 +177,11 @@ std::string read_keys(const json::value& value, const json::object& keys, Upstre
   upstream.expires_ms = in.integer("expires", 1, max_duration_ms);
   upstream.message_ttl_ms = in.integer("message-ttl", 0, max_duration_ms);
   upstream.queue_type = in.name("queue-type").value_or(upstream.queue_type);
-  upstream.keeps_resources = json_util::text_at(keys, "resource-cleanup-mode") == "never";
+  // A migration pauses an upstream with `never`. No set may then delete what another cluster uses.
+  const auto never = [](json_util::ObjectView of) {
+    return json_util::text_at(of, "resource-cleanup-mode") == "never";
+  };
+  upstream.keeps_resources = never(keys) || (upstream.paused && never(value));
   upstream.bind_nowait = json_util::flag_at(keys, "bind-nowait");
   upstream.single_channel = json_util::text_at(keys, "channel-use-mode") == "single";
   upstream.queue = in.name("queue");

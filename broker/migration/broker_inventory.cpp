@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "broker/config/plugins/all_plugins.h"
 #include "broker/migration/definition_filter.h"
@@ -9,6 +10,9 @@
 namespace warren::migration {
 
 namespace {
+
+// Begins the names of the queues and exchanges that a federation link declares upstream.
+constexpr std::string_view link_prefix = "federation: ";
 
 // Cluster names are not unique: many containerized clusters are called rabbit@rabbitmq.
 Outcome<std::string> cluster_id(const Api& api, const json::value& overview) {
@@ -28,6 +32,26 @@ json::object metadata_of(const json::value& row) {
     if (!value.is_null() && value != "undefined") metadata[name] = value;
   }
   return metadata;
+}
+
+// Some versions of RabbitMQ export no internal exchanges. Without those of its downstreams' links,
+// the destination would not buffer messages for them until they have reconnected.
+Outcome<> add_link_exchanges(const Api& api, json::object& definitions) {
+  std::set<std::pair<std::string, std::string>> missing;  // vhost and name
+  for (const json::value& binding : items_of(member(definitions, "bindings")))
+    if (text_at(binding, "source").starts_with(link_prefix))
+      missing.emplace(text_at(binding, "vhost"), text_at(binding, "source"));
+  for (const json::value& exchange : items_of(member(definitions, "exchanges")))
+    missing.erase({text_at(exchange, "vhost"), text_at(exchange, "name")});
+  if (missing.empty() || !definitions["exchanges"].is_array()) return {};
+  const Outcome<json::value> listed = api.get(
+      "exchanges?disable_stats=true&columns=vhost,name,type,durable,auto_delete,internal,"
+      "arguments");
+  if (!listed) return without_value(listed);
+  for (const json::value& exchange : items_of(*listed))
+    if (missing.contains({text_at(exchange, "vhost"), text_at(exchange, "name")}))
+      definitions["exchanges"].get_array().push_back(exchange);
+  return {};
 }
 
 }  // namespace
@@ -61,6 +85,8 @@ Outcome<json::value> export_definitions(const Api& api) {
   const Outcome<json::value> vhosts = api.get("vhosts?disable_stats=true");
   if (!vhosts) return vhosts;
   add_vhost_details(definitions->get_object(), *vhosts);
+  if (auto added = add_link_exchanges(api, definitions->get_object()); !added)
+    return std::unexpected(added.error());
   return definitions;
 }
 
@@ -136,6 +162,12 @@ std::vector<std::string> exchange_warnings(const json::value& definitions) {
                          " may route a key to another queue than at the source: empty its queues "
                          "first if the order of a key's messages matters");
   }
+  for (const json::value& queue : items_of(member(definitions, "queues")))
+    if (text_at(queue, "name").starts_with(link_prefix))
+      warnings.push_back(fmt::format(
+          "vhost '{}' is the upstream of federation links, whose queues move too. At the cutover, "
+          "point their downstreams at the destination, or delete the queues '{}...' there",
+          text_at(queue, "vhost"), link_prefix));
   return warnings;
 }
 

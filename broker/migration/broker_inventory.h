@@ -40,7 +40,8 @@ void add_vhost_details(json::object& definitions, const json::value& vhosts);
 std::vector<std::string> protocol_warnings(const BrokerInventory& source,
                                            const BrokerInventory& destination);
 
-// Returns a sentence for each of the exchanges in `definitions` whose state is not migrated.
+// Returns a sentence for each of the exchanges in `definitions` whose state is not migrated, or
+// which feed another broker's federation link.
 std::vector<std::string> exchange_warnings(const json::value& definitions);
 
 // Returns a sentence for each thing that the topics in `definitions` lose at the destination.

@@ -64,4 +64,19 @@ Outcome<> Checkpoint::set(const Queue& stream, const StreamPosition& position) {
                                                           : put(name_of(stream), saved);
 }
 
+std::string Checkpoint::handover_name(const std::string& vhost) const {
+  return fmt::format("{}federation/{}", source_, escaped(vhost));
+}
+
+json::value Checkpoint::handover(const std::string& vhost) const {
+  const auto found = values_.find(handover_name(vhost));
+  return found == values_.end() ? nullptr : found->second;
+}
+
+Outcome<> Checkpoint::set_handover(const std::string& vhost, const json::value& handover) {
+  if (!handover.is_null()) return put(handover_name(vhost), handover);
+  values_.erase(handover_name(vhost));
+  return api_.remove("global-parameters/" + escaped(handover_name(vhost)));
+}
+
 }  // namespace warren::migration

@@ -44,7 +44,12 @@ class Checkpoint {
   std::optional<StreamPosition> stream_position(const Queue& stream) const;
   Outcome<> set(const Queue& stream, const StreamPosition& stream_position);
 
+  // What an unfinished FederationHandover needs to resume. Null if there is none.
+  json::value handover(const std::string& vhost) const;
+  Outcome<> set_handover(const std::string& vhost, const json::value& handover);
+
  private:
+  std::string handover_name(const std::string& vhost) const;
   std::string name_of(const Queue& stream) const;
   Outcome<> put(const std::string& name, const json::value& value);
 

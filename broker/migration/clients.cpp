@@ -7,6 +7,16 @@
 
 namespace warren::migration {
 
+namespace {
+
+// A downstream's link must be pointed at the destination, like any other consumer.
+bool is_remote_link(const std::string& name, const json::value& properties) {
+  return text_at(properties, "connection_name").starts_with("Federation link") &&
+         !name.contains("in-process:");
+}
+
+}  // namespace
+
 Clients Clients::of(const json::value& statistics, const json::value& tracked,
                     const std::vector<std::string>& vhosts) {
   Clients clients;
@@ -21,8 +31,9 @@ Clients Clients::of(const json::value& statistics, const json::value& tracked,
       const json::value& properties = member(row, "client_properties");
       if (properties.is_null())
         ++clients.unidentified;
-      else if (text_at(properties, "product") != "Warren" &&
-               !text_at(properties, "client_id").starts_with(migration_name))
+      else if (is_remote_link(name, properties) ||
+               (text_at(properties, "product") != "Warren" &&
+                !text_at(properties, "client_id").starts_with(migration_name)))
         ++clients.known;
     }
   return clients;

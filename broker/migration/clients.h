@@ -1,5 +1,5 @@
 // Counts a broker's clients through its HTTP API. Connections of plugins, shovels and migrations
-// are not counted.
+// are not counted, but the federation links of other clusters are.
 #pragma once
 
 #include <cstddef>

@@ -29,9 +29,7 @@ std::string noun_for(std::string_view kind) {
 // An import skips these entries, so the destination will never have them.
 bool is_ignored_by_import(const json::value& entry) {
   const json::object* definition = member(entry, "definition").if_object();
-  const auto is_of_rabbitmq = [](const auto& setting) {
-    return setting.key().starts_with("ha-") || setting.key().starts_with("federation-");
-  };
+  const auto is_of_rabbitmq = [](const auto& setting) { return setting.key().starts_with("ha-"); };
   const bool has_no_limit =
       text_at(entry, "component") == "vhost-limits" && member(entry, "value") == json::array();
   return has_no_limit || text_at(entry, "name").starts_with("amq.") ||

@@ -137,9 +137,14 @@ Outcome<> DefinitionSync::set_definitions(json::object definitions) {
   definitions_ = std::move(filtered.filling);
   for (const char* kind :
        {"users", "permissions", "exchanges", "queues", "warren_topics", "bindings", "policies",
-        "topic_permissions", "parameters", "global_parameters"})
-    if (auto imported = import_entries(kind, filtered.late[kind].get_array()); !imported)
+        "topic_permissions", "parameters", "global_parameters"}) {
+    // After the cutover, these get their federation links as if a client had declared them.
+    const bool starts_links =
+        kind == std::string_view("exchanges") || kind == std::string_view("queues");
+    if (auto imported = import_entries(kind, filtered.late[kind].get_array(), starts_links);
+        !imported)
       return imported;
+  }
   return {};
 }
 
@@ -153,9 +158,11 @@ const json::array& DefinitionSync::entries(const char* kind) const {
 
 // Imports one kind per request, because RabbitMQ aborts an import at the first entry that it
 // refuses. For the same reason, the entries of a refused request are retried one by one.
-Outcome<> DefinitionSync::import_entries(const char* kind, const json::array& all) {
+Outcome<> DefinitionSync::import_entries(const char* kind, const json::array& all,
+                                         bool starts_links) {
+  const char* path = starts_links ? "definitions?pause_links=false" : "definitions";
   const auto post = [&](json::array some) {
-    return api_.request("POST", "definitions", json::object{{kind, std::move(some)}});
+    return api_.request("POST", path, json::object{{kind, std::move(some)}});
   };
   for (std::size_t at = 0; at < all.size(); at += entries_per_request) {
     const json::array some(all.begin() + at,

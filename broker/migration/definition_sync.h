@@ -51,7 +51,7 @@ class DefinitionSync {
   Outcome<> clean_up();
 
  private:
-  Outcome<> import_entries(const char* kind, const json::array& entries);
+  Outcome<> import_entries(const char* kind, const json::array& entries, bool starts_links = false);
   Outcome<> import_entries(std::initializer_list<const char*> kinds);
   Outcome<> import_unless_unbound(const char* kind);
   Outcome<> import_migration_exchanges();

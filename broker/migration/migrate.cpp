@@ -7,6 +7,7 @@
 #include "broker/migration/broker_inventory.h"
 #include "broker/migration/clients.h"
 #include "broker/migration/definition_sync.h"
+#include "broker/migration/federation_handover.h"
 #include "broker/migration/loss_check.h"
 #include "broker/migration/migration_user.h"
 #include "broker/migration/mqtt/delayed_wills.h"
@@ -41,6 +42,8 @@ class Migration {
         definition_sync_(plan.destination, checkpoint_.cut_over(),
                          {[this](const std::string& text) { report_omission(text); },
                           [this](const std::string& text) { warn_once(text); }}),
+        federation_({plan.source, source}, {plan.destination, destination}, checkpoint_,
+                    {plan.inform, [this](const std::string& text) { report_omission(text); }}),
         transfer_(transfer_options(), checkpoint_),
         streams_(stream_options(), checkpoint_),
         loss_check_(plan.destination),
@@ -51,13 +54,16 @@ class Migration {
   Outcome<Completion> run(const json::value& definitions, bool direct_enqueue) {
     if (auto forgotten = checkpoint_.forget_deleted(); !forgotten)
       return std::unexpected(forgotten.error());
-    if (auto loaded = load_definitions(definitions); !loaded)
+    const Outcome<bool> has_changed = federation_.recover();
+    if (!has_changed) return std::unexpected(has_changed.error());
+    if (auto loaded = *has_changed ? reload_definitions() : load_definitions(definitions); !loaded)
       return std::unexpected(loaded.error());
     if (definition_sync_.vhosts().empty())
       return fault("the source has no vhost '{}'", plan_.from.vhost.value_or("/"));
     Outcome<> done = prepare(direct_enqueue);
     if (done && !definition_sync_.all_vhosts_live()) done = fill();
     if (done && !definition_sync_.all_vhosts_live() && !transfer_.is_stopped()) done = activate();
+    if (done && !transfer_.is_stopped()) done = hand_over_links();
     if (done && !transfer_.is_stopped()) done = catch_up();
     if (done && !transfer_.is_stopped()) done = cut_over_clients();
     if (done && !transfer_.is_stopped() && plan_.waits) done = final_checks();
@@ -123,6 +129,7 @@ class Migration {
   Outcome<> load_definitions(const json::value& definitions) {
     json::value moving = movable(definitions, plan_.from.vhost);
     loss_check_.load_definitions(moving);
+    federation_.take_upstreams(moving.get_object());
     for (const std::string& warning : exchange_warnings(moving))
       warn_once(warning);
     for (const std::string& warning : topic_warnings(moving, destination_))
@@ -374,6 +381,13 @@ class Migration {
     return done ? definition_sync_.activate() : done;
   }
 
+  Outcome<> hand_over_links() {
+    transfer_.disconnect_idle();
+    for (const std::string& vhost : definition_sync_.vhosts())
+      if (auto moved = federation_.run(vhost); !moved) return moved;
+    return {};
+  }
+
   void copy_retained() {
     if (destination_.is_rabbitmq() || transfer_.is_stopped()) return;
     if (from_rabbitmq_ && plan_.mqtt.port == 0 && plan_.retained_topics.empty()) return;
@@ -491,6 +505,8 @@ class Migration {
     copy_retained();
     report_held_back();
     if (auto loaded = reload_definitions(); !loaded) return loaded;
+    for (const std::string& text : federation_.late_upstreams())
+      report_omission(text);
     for (const auto& [vhost, name] : auto_delete_) {
       const std::string path = fmt::format("queues/{}/{}", escaped(vhost), escaped(name));
       const Outcome<json::value> here = plan_.destination.get(path);
@@ -510,6 +526,7 @@ class Migration {
   Checkpoint checkpoint_;
   Checkpoint reverse_checkpoint_;  // of an earlier migration in the other direction
   DefinitionSync definition_sync_;
+  FederationHandover federation_;
   QueueTransfer transfer_;
   StreamTransfer streams_;
   LossCheck loss_check_;

@@ -13,10 +13,12 @@
 #include <thread>
 
 #include "broker/auth/password.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/config/settings.h"
 #include "broker/json/fields.h"
 #include "broker/node/node_definitions.h"
 #include "broker/protocols/http/definitions/import.h"
+#include "broker/protocols/http/definitions/link_guard.h"
 #include "broker/protocols/http/definitions/vhost_seed.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/service_manager.h"
@@ -35,11 +37,18 @@ constexpr const char* bootstrap_user = "warren-founder";
 constexpr const char* hash_parameter = "imported-definitions";
 constexpr const char* importer_parameter = "importing-node";
 constexpr const char* seeded_parameter = "default-vhost-seeded";
+// "true" until the first import of a cluster that was bootstrapped with load_definitions has ended.
+constexpr const char* first_import_parameter = "first-import";
 constexpr Milliseconds import_poll_period{50};
 constexpr Milliseconds retry_after{1000};
 
 std::unexpected<Error> refused(const std::string& path, std::string_view why) {
   return fail(ReplyCode::precondition_failed, fmt::format("load_definitions: {} {}", path, why));
+}
+
+std::unexpected<Error> not_recorded() {
+  return fail(ReplyCode::internal_error,
+              "load_definitions: cannot record the import in the cluster");
 }
 
 // Hidden files are ignored, because Kubernetes keeps its own next to the files of a ConfigMap.
@@ -95,18 +104,21 @@ bool is_held_by_another(const catalog::Snapshot& catalog, const std::string& cla
   return held;
 }
 
-boost::asio::awaitable<void> import_file(http::Context& api,
+boost::asio::awaitable<void> import_file(http::Context& api, http::Request requester,
                                          std::shared_ptr<const boost::json::object> content,
                                          std::shared_ptr<std::promise<http::Response>> answer) {
   answer->set_value(
-      co_await http::import_definitions(api, http::internal_requester(), std::move(content)));
+      co_await http::import_definitions(api, std::move(requester), std::move(content)));
 }
 
 // `what` names the content in errors. The error code is 541 if a retry may help.
 Result<void> import_content(const StartupImport::Node& node, const std::string& what,
-                            const std::shared_ptr<const boost::json::object>& content) {
+                            const std::shared_ptr<const boost::json::object>& content,
+                            bool starts_links = false) {
+  http::Request requester = http::internal_requester();
+  if (starts_links) requester.query[http::pause_links_option] = "false";
   const auto answer = wait_for<http::Response>(node, [&](const auto& promise) {
-    runtime::spawn(node.reactor, "import", import_file(node.api, content, promise));
+    runtime::spawn(node.reactor, "import", import_file(node.api, requester, content, promise));
   });
   if (!answer) return fail(ReplyCode::internal_error, what + ": the node is stopping");
   if (answer->status < 300) return {};
@@ -132,6 +144,20 @@ Result<void> seed_default_vhost(const StartupImport::Node& node) {
     return {};
   return fail(ReplyCode::internal_error,
               "cannot record that the defaults of default_vhost were applied");
+}
+
+// The bootstrap user shows that the cluster is new, so that is recorded before the user is deleted.
+Result<void> retire_bootstrap_user(const StartupImport::Node& node) {
+  const auto catalog = node.definitions.catalog();
+  const catalog::UserInfo* user = catalog->user(bootstrap_user);
+  if (user == nullptr || !user->password_hash.empty()) return {};
+  if (catalog->allows(catalog::federation_level) &&
+      !define(node,
+              catalog::PutParameter{"", internal_component, first_import_parameter, "true", ""}) &&
+      noted(*node.definitions.catalog(), first_import_parameter).empty())
+    return not_recorded();
+  define(node, catalog::DeleteUser{bootstrap_user});
+  return {};
 }
 
 }  // namespace
@@ -184,9 +210,8 @@ Result<void> StartupImport::run(const Node& node) const {
 Result<bool> StartupImport::take_turn(const Node& node) const {
   if (auto seeded = seed_default_vhost(node); !seeded) return std::unexpected(seeded.error());
   if (hash_.empty()) return true;
+  if (auto retired = retire_bootstrap_user(node); !retired) return std::unexpected(retired.error());
   const auto catalog = node.definitions.catalog();
-  if (const auto* user = catalog->user(bootstrap_user); user && user->password_hash.empty())
-    define(node, catalog::DeleteUser{bootstrap_user});
   // A cluster that uses the first release's formats cannot record the import. Importing twice is
   // harmless.
   const bool notes = catalog->allows(catalog::metadata_level);
@@ -210,16 +235,14 @@ Result<bool> StartupImport::take_turn(const Node& node) const {
     // If this import fails half way, the earlier files must count as new again.
     if (!before.empty() &&
         !define(node, catalog::DeleteParameter{"", internal_component, hash_parameter}))
-      return fail(ReplyCode::internal_error,
-                  "load_definitions: cannot record the import in the cluster");
+      return not_recorded();
     if (auto imported = import_files(node); !imported) return std::unexpected(imported.error());
   }
   if (!notes) return true;
   if (define(node, catalog::PutParameter{"", internal_component, hash_parameter, hash_}) &&
       define(node, catalog::DeleteParameter{"", internal_component, importer_parameter}))
     return true;
-  return fail(ReplyCode::internal_error,
-              "load_definitions: cannot record the import in the cluster");
+  return not_recorded();
 }
 
 // Refusals here are logged but do not stop the start, because an operator may have deleted the
@@ -230,17 +253,23 @@ Result<void> StartupImport::import_transient_part(const Node& node) const {
     contents.push_back(file.content.get());
   const auto part = std::make_shared<const boost::json::object>(http::transient_part(contents));
   if (part->empty()) return {};
-  const Result<void> imported = import_content(node, "load_definitions", part);
+  // These objects had their links before the restart removed them.
+  const Result<void> imported = import_content(node, "load_definitions", part, true);
   return imported || imported.error().code == ReplyCode::internal_error ? imported : Result<void>();
 }
 
 Result<void> StartupImport::import_files(const Node& node) const {
+  const bool is_first = noted(*node.definitions.catalog(), first_import_parameter) == "true";
   for (const File& file : files_) {
     runtime::log_info("load_definitions: importing {}", file.path);
-    if (auto done = import_content(node, "load_definitions: " + file.path, file.content); !done)
+    if (auto done = import_content(node, "load_definitions: " + file.path, file.content, is_first);
+        !done)
       return done;
   }
-  return {};
+  if (!is_first ||
+      define(node, catalog::PutParameter{"", internal_component, first_import_parameter, "false"}))
+    return {};
+  return not_recorded();
 }
 
 }  // namespace warren

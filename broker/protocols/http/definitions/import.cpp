@@ -25,6 +25,7 @@
 #include "broker/protocols/http/definitions/file_check.h"
 #include "broker/protocols/http/definitions/import_steps.h"
 #include "broker/protocols/http/definitions/json_scan.h"
+#include "broker/protocols/http/definitions/link_guard.h"
 #include "broker/protocols/http/definitions/nack_warning.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/server/request_memory.h"
@@ -138,15 +139,22 @@ class Import : public std::enable_shared_from_this<Import> {
 
   awaitable<Response> run() {
     warn_of_unknown_kinds();
+    LinkGuard links(context_, requester_);
+    if (Response guarded = co_await guard_links(links); guarded.status >= 300) co_return guarded;
     for (const ImportKind& kind : import_kinds()) {
       kind_ = &kind;
       entries_ = Entries(file_, kind.name);
       if (entries_.count() == 0) continue;
       co_await await_value<bool>([this](auto done) { start_workers(std::move(done)); });
     }
-    if (!nack_warning_.empty()) {
-      runtime::log_warning("import: {}", nack_warning_);
-      report_.warn_first(nack_warning_);
+    // An entry that has timed out may still be applied, and its links must be paused then.
+    if (!report_.is_over())
+      if (const Response ended = co_await links.end(); ended.status >= 300)
+        report_.refuse("the pause of federation links", ended);
+    for (const std::string& warning : {nack_warning_, links.warning()}) {
+      if (warning.empty()) continue;
+      runtime::log_warning("import: {}", warning);
+      report_.warn_first(warning);
     }
     runtime::log_info("import: {} definitions created or changed{}, {} refused", made_,
                       requester_.user.name.empty() ? "" : " by " + requester_.user.name,
@@ -155,6 +163,16 @@ class Import : public std::enable_shared_from_this<Import> {
   }
 
  private:
+  awaitable<Response> guard_links(LinkGuard& links) {
+    for (const char* kind : {"parameters", "policies", "exchanges", "queues"})
+      for (Entries entries(file_, kind); links.needs(kind) && entries.taken() < entries.count();) {
+        links.note(kind, entries.take());
+        if (entries.taken() % window == 0)
+          co_await asio::post(co_await asio::this_coro::executor, asio::use_awaitable);
+      }
+    co_return co_await links.begin();
+  }
+
   // Catches a misspelt key such as "Queues", or definitions wrapped in another object.
   void warn_of_unknown_kinds() {
     for (const auto& [name, value] : *file_.parsed) {

@@ -14,6 +14,8 @@
 
 #include "broker/auth/password.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/policy/federation_settings.h"
+#include "broker/federation/upstream.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/global_parameters.h"
 #include "broker/protocols/http/admin/limits.h"
@@ -25,6 +27,7 @@
 #include "broker/protocols/http/admin/vhosts.h"
 #include "broker/protocols/http/controls/queue_pause.h"
 #include "broker/protocols/http/definitions/definition_json.h"
+#include "broker/protocols/http/definitions/link_guard.h"
 #include "broker/protocols/http/definitions/saved_topics.h"
 #include "broker/protocols/http/messaging/bindings.h"
 #include "broker/protocols/http/messaging/exchanges.h"
@@ -42,14 +45,9 @@ constexpr const char* max_queues = "max-queues";
 constexpr std::string_view server_named = "amq.gen-";
 constexpr std::size_t md5_hash_size = 28, sha512_hash_size = 92;  // with the salt, in base64
 
-bool is_federation_key(std::string_view setting) {
-  return setting.starts_with("federation-");
-}
-
-// Mirroring is unnecessary because every durable queue is replicated, and there is no federation.
-bool is_unsupported_key(std::string_view setting) {
-  return setting.starts_with("ha-") || is_federation_key(setting) ||
-         setting == "queue-master-locator";
+// Mirroring is unnecessary because every durable queue is replicated.
+bool is_mirroring_key(std::string_view setting) {
+  return setting.starts_with("ha-") || setting == "queue-master-locator";
 }
 
 // Tools that serialize their own structs write null for unset fields.
@@ -118,6 +116,7 @@ class Entry {
       json::object* policy = members_["value"].if_object();
       if (policy != nullptr && !drop_unsupported_keys(*policy, true)) return;
     }
+    if (component == federation::upstream_component && !prepare_upstream()) return;
     if (component == limits_component || component == operator_policy_component ||
         can_store_parameters())
       add(put_parameter, {{"component", component}});
@@ -186,7 +185,8 @@ class Entry {
       out_.fault = "a binding needs a source and a destination";
     else if (!kind.empty() && kind != "queue" && kind != "exchange")
       out_.fault = "destination_type must be queue or exchange";
-    else if (has_vhost() && !source.empty() && !to.starts_with(server_named)) {
+    else if (has_vhost() && !source.empty() && !to.starts_with(server_named) &&
+             !lacks_link_exchange(source, to)) {
       read_voids(source);
       check_hash_id(to);
       add_as_node(post_binding,
@@ -196,6 +196,43 @@ class Entry {
 
  private:
   std::string text(std::string_view name) const { return json_util::text_at(members_, name); }
+
+  bool is_unsupported_key(std::string_view setting) const {
+    return is_mirroring_key(setting) ||
+           (setting.starts_with("federation-") && !(catalog::is_federation_setting(setting) &&
+                                                    catalog_.allows(catalog::federation_level)));
+  }
+
+  // Pauses a new or changed upstream. Returns false for one that is stored already, whose links
+  // stay as they are.
+  bool prepare_upstream() {
+    json::value* value = members_.if_contains("value");
+    if (value == nullptr || !value->is_object()) return true;
+    if (!catalog_.allows(catalog::federation_level)) *value = federation::portable(*value);
+    if (!pauses_links(catalog_, requester_)) return true;
+    const auto* parameter =
+        catalog_.parameters().find({out_.vhost, federation::upstream_component, text("name")});
+    const json::value stored = parameter != nullptr ? json_util::parsed(parameter->value) : nullptr;
+    const bool gains_access = federation::has_local_uri(*value) &&
+                              !json_util::flag_at(stored, federation::local_access_key);
+    if (federation::portable(stored) == federation::portable(*value) && !gains_access &&
+        !json_util::flag_at(*value, federation::paused_key))
+      return false;
+    value->get_object()[federation::paused_key] = true;
+    return true;
+  }
+
+  // Some versions of RabbitMQ export the bindings of a link's internal exchange, but not the
+  // exchange. The link declares both again when it connects.
+  bool lacks_link_exchange(const std::string& source, const std::string& destination) {
+    const auto is_missing = [this](const std::string& name) {
+      return name.starts_with("federation: ") && catalog_.exchange(out_.vhost, name) == nullptr;
+    };
+    if (!is_missing(source) && !(text("destination_type") == "exchange" && is_missing(destination)))
+      return false;
+    out_.warning = "ignored: it belongs to a federation link whose exchange is not in the file";
+    return true;
+  }
 
   void check_hash_id(const std::string& destination) {
     if (!members_.contains(hash_id_member)) return;
@@ -272,19 +309,23 @@ class Entry {
         kept[name] = value;
     }
     if (dropped.empty()) return true;
-    const bool of_classic = !std::ranges::all_of(dropped, is_federation_key);
+    const bool of_classic = std::ranges::any_of(dropped, is_mirroring_key);
     const bool widens =
         of_classic && !kept.empty() && json_util::text_at(policy, "apply-to") != "classic_queues";
     if (kept.empty() && has_other_policy(of_operator))
       kept = of_classic && !of_operator ? json::object{{"queue-mode", "default"}}
                                         : json::object{{"queue-version", 2}};
-    out_.warning =
-        fmt::format("{} {}: every durable queue is replicated, and federation is not supported{}",
-                    kept.empty() ? "ignored, because it has only" : "imported without",
-                    fmt::join(dropped, ", "),
-                    widens ? ". It may now apply to quorum queues too: set apply-to to "
-                             "classic_queues to prevent that"
-                           : "");
+    std::vector<std::string_view> reasons;
+    if (of_classic) reasons.emplace_back("every durable queue is replicated");
+    if (!std::ranges::all_of(dropped, is_mirroring_key))
+      reasons.push_back(catalog_.allows(catalog::federation_level) ? "federation has no such key"
+                                                                   : needs_level);
+    out_.warning = fmt::format("{} {}: {}{}",
+                               kept.empty() ? "ignored, because it has only" : "imported without",
+                               fmt::join(dropped, ", "), fmt::join(reasons, ", and "),
+                               widens ? ". It may now apply to quorum queues too: set apply-to to "
+                                        "classic_queues to prevent that"
+                                      : "");
     *definition = kept;
     return !kept.empty();
   }
@@ -304,7 +345,7 @@ class Entry {
                json_util::text_at(entry, "name") != text("name");
       const json::value* definition = entry.if_contains("definition");
       return definition != nullptr && definition->is_object() &&
-             std::ranges::any_of(definition->get_object(), [](const auto& setting) {
+             std::ranges::any_of(definition->get_object(), [this](const auto& setting) {
                return !is_unsupported_key(setting.key());
              });
     };
