@@ -59,7 +59,10 @@ std::expected<std::optional<Ordinal>, BatchRefusal> SequencedProducers::Producer
 bool SequencedProducers::Producer::follows(const Producer& other) const {
   if (epoch != other.epoch) return epoch > other.epoch;
   const std::uint32_t ahead = sequence_distance(other.next_sequence, next_sequence);
-  if (ahead == 0) return stored > other.stored && offsets.front() == other.offsets.front();
+  // A restore may have cut off the first records of the other's last batch.
+  if (ahead == 0)
+    return stored > other.stored && offsets.front().next(records.front()) ==
+                                        other.offsets.front().next(other.records.front());
   return ahead <= max_sequence_distance && offsets.front() > other.offsets.front();
 }
 

@@ -26,6 +26,7 @@ VALUES = [b"%d" % number for number in range(5)]
 LARGE_VALUES = [value + random.Random(value).randbytes(400_000) for value in VALUES]
 SAVED = {"plain": VALUES, "gzip": VALUES, "entries": VALUES, "large": LARGE_VALUES}
 START = 2
+PRODUCER = {"producer_id": 7, "producer_epoch": 0, "base_sequence": 0}
 
 
 @pytest.fixture(scope="module")
@@ -63,8 +64,7 @@ def backup(node: KafkaCluster, tmp_path_factory: pytest.TempPathFactory) -> path
                     assert publisher.declare_publisher("entries-0") == Code.OK
                     publisher.publish(values)
             else:
-                client.produce(topic, 0, values, attributes=int(topic == "gzip"),
-                               producer_id=7, producer_epoch=0, base_sequence=0)
+                client.produce(topic, 0, values, attributes=int(topic == "gzip"), **PRODUCER)
             delete_below(client, topic, START)
     folder = tmp_path_factory.mktemp("backup")
     node.ctl(1, "backup", "--share", "100", str(folder))
@@ -82,6 +82,8 @@ def test_deleted_records_stay_deleted_at_any_offsets(node: KafkaCluster, backup:
     with KafkaClient(node.kafka_address(1)) as client:
         restore("--to-queue", f"{topic}.copy")
         assert records_from(client, f"{topic}.copy", START) == list(enumerate(kept, START))
+        if topic != "entries":
+            assert client.produce(f"{topic}.copy", 0, VALUES, **PRODUCER) == 0, "it is a repetition"
         restore("--append")
         assert records_from(client, topic, 5) == list(enumerate(kept, 5))
         delete_below(client, topic, -1)
