@@ -1,0 +1,38 @@
+// TaskRunner: transfers the messages of one queue over the protocols that keep them intact, and
+// records the result for the round. One thread.
+#pragma once
+
+#include <optional>
+
+#include "broker/migration/transfer/stream_tasks.h"
+
+namespace warren::migration {
+
+class TaskRunner {
+ public:
+  // Both arguments must outlive this.
+  TaskRunner(TransferState& state, WorkerPool& pool) : state_(state), pool_(pool) {}
+
+  // Fails only if the migration cannot continue.
+  asio::awaitable<Outcome<>> run_task(Worker& worker, const Task& task, const Routes& routes);
+
+ private:
+  asio::awaitable<Outcome<TransferResult>> transfer(Worker& worker, const Task& task,
+                                                    const Routes& routes);
+  asio::awaitable<Outcome<TransferResult>> read_twice(Worker& worker, const Task& task,
+                                                      TransferRequest request);
+  asio::awaitable<Outcome<TransferResult>> read_session(Worker& worker, const Task& task,
+                                                        const Routes& routes,
+                                                        TransferRequest request);
+  TransferRequest request_for(Worker& worker, const Task& task, const Routes& routes);
+  std::optional<shovel::Clock::duration> retry_timeout_for(const Queue& queue) const;
+  void verify_transfer(const Task& task, std::uint64_t moved);
+  void record_progress(const Task& task, std::uint64_t moved);
+
+  TransferState& state_;
+  WorkerPool& pool_;
+  MessagePreparer preparer_{state_};
+  StreamTasks streams_{state_, preparer_};
+};
+
+}  // namespace warren::migration

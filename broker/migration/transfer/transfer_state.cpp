@@ -1,0 +1,44 @@
+#include "broker/migration/transfer/transfer_state.h"
+
+namespace warren::migration {
+
+std::string name_of(const Queue& queue) {
+  return fmt::format("queue '{}' in vhost '{}'", queue.name, queue.vhost);
+}
+
+// RabbitMQ also returns 404 for a queue whose node is down, but with a different text.
+bool is_gone(const QueueStatus& status) {
+  return status.refusal == 404 && status.reason.contains("no queue");
+}
+
+bool TransferState::has_links() const {
+  return options.from_rabbitmq_4 && options.reading != Reading::amqp091;
+}
+
+bool TransferState::uses_link(const Queue& queue) const {
+  return has_links() && !queue.auto_delete && !queue.will_key;
+}
+
+bool TransferState::is_read_twice(const Queue& queue) const {
+  return uses_link(queue) && !queue.stream && options.reading == Reading::all_protocols;
+}
+
+bool TransferState::is_read_over_mqtt(const Queue& queue) const {
+  return queue.session && queue.session->is_mqtt5 && options.reading == Reading::all_protocols;
+}
+
+void TransferState::skip_queue(const Queue& queue, const std::string& reason) {
+  of(queue).failed = true;
+  result.discrepancies.erase({queue.vhost, queue.name});
+  result.failures.push_back(fmt::format("{}: {}", name_of(queue), reason));
+}
+
+void TransferState::add_discrepancy(const Queue& queue, Discrepancy found) {
+  result.discrepancies.insert_or_assign({queue.vhost, queue.name}, std::move(found));
+}
+
+void TransferState::add_unreadable_stream(const Queue& stream) {
+  add_discrepancy(stream, {"the source fails with INTERNAL_ERROR when it is read"});
+}
+
+}  // namespace warren::migration

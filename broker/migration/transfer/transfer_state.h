@@ -1,0 +1,71 @@
+// TransferState: what the parts of a QueueTransfer share. Owned by that QueueTransfer; one thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "broker/migration/amqp10/read_planner.h"
+#include "broker/migration/queue_transfer.h"
+#include "broker/shovel/transfer_engine.h"
+
+namespace warren::migration {
+
+namespace asio = boost::asio;
+using shovel::inspect_queue;
+using shovel::QueueStatus;
+using shovel::TransferEngine;
+using shovel::TransferRequest;
+using shovel::TransferResult;
+
+// The work on one queue in one round.
+struct Task {
+  Queue queue;
+  std::uint64_t messages = 0;
+  std::uint64_t consumers = 0;  // the source's own
+  Verify verify = Verify::no;
+  std::uint64_t length = 0;  // for streams
+
+  // A probe requests a message from an empty queue. Only a queue with a leader can respond.
+  bool is_probe() const { return !queue.stream && messages == 0; }
+};
+
+// What is remembered about a queue between rounds.
+struct QueueState {
+  std::uint64_t moved = 0;
+  int empty_reads = 0;
+  std::string obstacle;  // why its next message cannot move
+  Protocol preview_protocol = Protocol::amqp091;
+  bool deferred = false, failed = false;
+  bool is_unreadable = false;    // for streams
+  bool is_full = false;          // a parked worker waits for room in it
+  bool lost_while_full = false;  // that worker lost a connection
+};
+
+// For messages: "queue 'q' in vhost '/'".
+std::string name_of(const Queue& queue);
+bool is_gone(const QueueStatus& status);
+
+struct TransferState {
+  QueueState& of(const Queue& queue) { return queues[name_of(queue)]; }
+
+  bool has_links() const;
+  // Cancelling the consumer of an auto-delete queue deletes it, and AMQP 1.0 has no basic.get.
+  bool uses_link(const Queue& queue) const;
+  // A stream stores every message in the form of AMQP 1.0.
+  bool is_read_twice(const Queue& queue) const;
+  bool is_read_over_mqtt(const Queue& queue) const;
+
+  void skip_queue(const Queue& queue, const std::string& reason);
+  void add_discrepancy(const Queue& queue, Discrepancy found);
+  void add_unreadable_stream(const Queue& stream);
+
+  QueueTransfer::Options options;
+  Checkpoint& checkpoint;
+  Progress progress;
+  bool stopped = false, after_cutover = false;
+  std::map<std::string, QueueState> queues;  // by name_of()
+  RoundResult result;                        // of the current round
+};
+
+}  // namespace warren::migration
