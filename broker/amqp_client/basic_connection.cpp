@@ -77,10 +77,10 @@ void BasicConnection::close() {
   heartbeat_timer_.cancel();
 }
 
-void BasicConnection::fail(const std::string& summary, const std::string& cause) {
+void BasicConnection::fail(const CloseReason& reason) {
   if (state_ == State::closed) return;
   close();
-  on_closed({summary, cause});
+  on_closed(reason);
 }
 
 void BasicConnection::read() {

@@ -29,6 +29,9 @@ namespace warren::amqp_client {
 struct CloseReason {
   std::string summary;  // for an operator: "the broker hung up"
   std::string cause;    // as the socket, the codec or the broker reported it: "End of file"
+  // From AMQP 0-9-1's connection.close: its reply code, and the key of the method that caused it.
+  std::uint16_t code = 0;
+  std::uint32_t method = 0;
 };
 
 class BasicConnection : public std::enable_shared_from_this<BasicConnection> {
@@ -85,7 +88,10 @@ class BasicConnection : public std::enable_shared_from_this<BasicConnection> {
   void set_open() { state_ = State::open; }
   void schedule_heartbeat(Heartbeats heartbeats);
   void fail(const std::string& cause) { fail(cause, cause); }
-  void fail(const std::string& summary, const std::string& cause);
+  void fail(const std::string& summary, const std::string& cause) {
+    fail(CloseReason{summary, cause});
+  }
+  void fail(const CloseReason& reason);
 
  private:
   static constexpr std::size_t max_write_pieces = 64;  // the most that Asio passes to one syscall

@@ -1,6 +1,7 @@
 #include "broker/amqp_client/connection.h"
 
 #include "broker/amqp_codec/native_frames.h"
+#include "broker/amqp_codec/retry_frames.h"
 
 namespace warren::amqp_client {
 
@@ -28,7 +29,7 @@ void Connection::parse(std::string_view& unread) {
     }
     if (!*next) break;
     const amqp::Frame& frame = **next;
-    if (frame.channel == data_channel) [[likely]]
+    if (frame.channel != control_channel) [[likely]]
       handlers_.on_frame(frame);
     else if (frame.type == amqp::FrameType::method)
       handle_control_method(frame.payload);
@@ -50,7 +51,10 @@ void Connection::handle_control_method(std::string_view payload) {
   if (const auto* request = std::get_if<amqp::ConnectionClose>(&*method)) {
     writer_.method(control_channel, amqp::ConnectionCloseOk{});
     flush();
-    fail(request->reply_text.empty() ? "closed by the broker" : request->reply_text);
+    const std::string text =
+        request->reply_text.empty() ? "closed by the broker" : request->reply_text;
+    fail(CloseReason{text, text, request->reply_code,
+                     amqp::MethodInfo{request->class_id, request->method_id}.key()});
   } else if (const auto* blocked = std::get_if<amqp::ConnectionBlocked>(&*method)) {
     blocked_reason_ = blocked->reason;
   } else if (std::holds_alternative<amqp::ConnectionUnblocked>(*method)) {
@@ -60,10 +64,14 @@ void Connection::handle_control_method(std::string_view payload) {
   } else if (state() == State::opening) {
     if (const auto handled = handshake_->handle(*method, writer_); !handled)
       return fail(handled.error());
+    if (const auto* start = std::get_if<amqp::ConnectionStart>(&*method))
+      server_properties_ = start->server_properties;
     if (!handshake_->is_complete()) return;
+    channel_max_ = handshake_->channel_max();
     handshake_.reset();
-    has_native_frames_ =
-        std::get<amqp::ConnectionOpenOk>(*method).reserved_1 == amqp::native_frames_capability;
+    const std::string_view granted = std::get<amqp::ConnectionOpenOk>(*method).reserved_1;
+    has_native_frames_ = granted.contains(amqp::native_frames_capability);
+    has_retry_frames_ = granted.contains(amqp::selective_retry_capability);
     set_open();
     schedule_heartbeat({options_.heartbeat_interval, options_.max_silent_intervals});
   }

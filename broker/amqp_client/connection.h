@@ -1,5 +1,5 @@
 // Connection: the client's side of an AMQP 0-9-1 connection. It runs the handshake and handles
-// channel 0. Frames of the data channel go undecoded to its owner, who also opens that channel.
+// channel 0. Frames of other channels go undecoded to its owner, who also opens those channels.
 // Lives on the thread of its executor.
 #pragma once
 
@@ -52,11 +52,19 @@ class Connection final : public BasicConnection {
   // Frames are buffered until flush().
   amqp::FrameWriter& writer() { return writer_; }
   void send(const amqp::Method& method) { amqp::encode(method, data_channel, output()); }
+  void send(ChannelNumber channel, const amqp::Method& method) {
+    amqp::encode(method, channel, output());
+  }
 
   // Set from connection.blocked until connection.unblocked.
   const std::optional<std::string>& blocked_reason() const { return blocked_reason_; }
   // The broker has granted the capability in amqp_codec/native_frames.h.
   bool has_native_frames() const { return has_native_frames_; }
+  // The same for amqp_codec/retry_frames.h.
+  bool has_retry_frames() const { return has_retry_frames_; }
+  // Nothing until the connection has opened.
+  std::optional<std::uint16_t> channel_max() const { return channel_max_; }
+  const amqp::FieldTable& server_properties() const { return server_properties_; }
 
  private:
   void write_greeting(const Uri& uri) override;
@@ -74,7 +82,9 @@ class Connection final : public BasicConnection {
   std::optional<Handshake> handshake_;
   std::optional<std::string> blocked_reason_;
   amqp::FrameWriter writer_;
-  bool has_native_frames_ = false;
+  amqp::FieldTable server_properties_;
+  std::optional<std::uint16_t> channel_max_;
+  bool has_native_frames_ = false, has_retry_frames_ = false;
 };
 
 }  // namespace warren::amqp_client

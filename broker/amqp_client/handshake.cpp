@@ -24,8 +24,10 @@ std::expected<void, std::string> Handshake::handle(const amqp::Method& method,
                              : std::clamp<std::uint32_t>(tune->frame_max, amqp::frame_max_minimum,
                                                          options_.frame_max);
     writer.set_frame_max(frame_max);
-    writer.method(control_channel,
-                  amqp::ConnectionTuneOk{1, frame_max, options_.heartbeat_timeout_s});
+    if (tune->channel_max != 0)
+      options_.channel_max = std::min(options_.channel_max, tune->channel_max);
+    writer.method(control_channel, amqp::ConnectionTuneOk{options_.channel_max, frame_max,
+                                                          options_.heartbeat_timeout_s});
     writer.method(control_channel, amqp::ConnectionOpen{uri_.vhost.value_or("/")});
     expected_ = &amqp::ConnectionOpenOk::info;
   } else {

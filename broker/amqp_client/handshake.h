@@ -14,7 +14,7 @@
 namespace warren::amqp_client {
 
 inline constexpr ChannelNumber control_channel{0};
-// A connection negotiates a channel_max of 1, so this is its only channel.
+// The only channel of a connection with the default channel_max.
 inline constexpr ChannelNumber data_channel{1};
 
 class Handshake {
@@ -23,6 +23,7 @@ class Handshake {
     amqp::FieldTable client_properties;
     std::uint32_t frame_max = 131072;  // lowered to the broker's limit
     std::uint16_t heartbeat_timeout_s = 60;
+    std::uint16_t channel_max = 1;  // lowered to the broker's limit
   };
 
   // Logs in with the account of `uri`, and opens its vhost or else "/".
@@ -32,6 +33,8 @@ class Handshake {
   // `writer`. Fails if the method is out of order. REQUIRES: !is_complete().
   std::expected<void, std::string> handle(const amqp::Method& method, amqp::FrameWriter& writer);
   bool is_complete() const { return expected_ == nullptr; }
+  // As negotiated. REQUIRES: is_complete().
+  std::uint16_t channel_max() const { return options_.channel_max; }
 
  private:
   Uri uri_;

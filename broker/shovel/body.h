@@ -41,6 +41,7 @@ class Body {
   std::size_t bytes_in_memory() const { return memory_.size(); }
   // Empty if the body is in a file.
   std::string_view memory() const { return memory_.view(); }
+  const Bytes& bytes() const { return memory_; }
   // A partial read returns a copy, so that it does not keep the whole body in memory.
   Outcome<Bytes> read(std::uint64_t offset, std::size_t length) const;
   // Moves the body from memory to the end of `file`. After an error it is still in memory.

@@ -7,6 +7,8 @@ namespace warren::shovel {
 namespace {
 
 constexpr std::uint64_t bookkeeping_bytes = 320;  // per message
+// For one engine, and for all together.
+constexpr std::uint64_t max_spooled_bytes = 16u << 20, max_total_spooled_bytes = 128u << 20;
 
 std::uint64_t shared_part(std::uint64_t held_bytes) {
   return held_bytes - std::min(held_bytes, Allowance::own_bytes);
@@ -64,7 +66,23 @@ void Allowance::set_held(std::uint64_t bytes) {
 
 void Allowance::set_backlogged(bool backlogged) {
   if (std::exchange(is_backlogged_, backlogged) == backlogged) return;
-  backlogged ? ++budget_->backlogged : --budget_->backlogged;
+  if (backlogged && ++*backlogs_ == 1) ++budget_->backlogged;
+  if (!backlogged && --*backlogs_ == 0) --budget_->backlogged;
+}
+
+void Allowance::share_buffers(std::shared_ptr<std::uint64_t> backlogs) {
+  set_backlogged(false);
+  backlogs_ = std::move(backlogs);
+}
+
+void Allowance::add_spooled(std::int64_t bytes) {
+  spooled_bytes_ += static_cast<std::uint64_t>(bytes);
+  budget_->spooled_bytes += static_cast<std::uint64_t>(bytes);
+}
+
+bool Allowance::has_spooled_too_much() const {
+  return spooled_bytes_ > max_spooled_bytes ||
+         (spooled_bytes_ > own_bytes && budget_->spooled_bytes > max_total_spooled_bytes);
 }
 
 }  // namespace warren::shovel

@@ -1,6 +1,7 @@
-// Budget: the memory for messages that all shovels of a node, or all queues of a migration, share.
-// Each TransferEngine draws on it through an Allowance. Engines never wait for each other: one that
-// holds no message may always take one, with its body in a file. Pure: one thread.
+// Budget: the memory for messages that all shovels and links of a node, or all queues of a
+// migration, share. Each TransferEngine draws on it through an Allowance. Engines never wait for
+// each other: one that holds no message may always take one, with its body in a file. Pure: one
+// thread.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +19,7 @@ struct Budget {
   std::string spool_directory;  // if empty, bodies are never written to files
   std::uint64_t used_bytes = 0;
   // Engines with more to transfer than fits their own bytes. Their connections' buffers are full.
+  // Engines that share a source connection count once.
   std::uint64_t backlogged = 0;
   // How many more shovels may connect. The owner renews it as memory allows.
   std::uint64_t starts_allowed = UINT64_MAX;
@@ -25,6 +27,7 @@ struct Budget {
   std::function<bool()> is_paused = {};
   // While this returns true too, engines still acknowledge what they have published. May be empty.
   std::function<bool()> may_finish = {};
+  std::uint64_t spooled_bytes = 0;  // of all FrameSpools
 };
 
 class Allowance;
@@ -68,6 +71,14 @@ class Allowance : public std::enable_shared_from_this<Allowance> {
   bool is_paused() const { return budget_->is_paused && budget_->is_paused(); }
   bool may_finish() const { return budget_->may_finish && budget_->may_finish(); }
 
+  // The allowances with the same counter have their backlogs in the same buffers.
+  void share_buffers(std::shared_ptr<std::uint64_t> backlogs);
+  // For FrameSpool. A negative value subtracts.
+  void add_spooled(std::int64_t bytes);
+  bool has_spooled() const { return spooled_bytes_ > 0; }
+  // The engine should ask its source for fewer messages at once.
+  bool has_spooled_too_much() const;
+
  private:
   friend class Charge;
 
@@ -76,7 +87,8 @@ class Allowance : public std::enable_shared_from_this<Allowance> {
   void set_backlogged(bool backlogged);
 
   std::shared_ptr<Budget> budget_;
-  std::uint64_t held_bytes_ = 0;
+  std::uint64_t held_bytes_ = 0, spooled_bytes_ = 0;
+  std::shared_ptr<std::uint64_t> backlogs_ = std::make_shared<std::uint64_t>(0);
   bool is_backlogged_ = false;
 };
 

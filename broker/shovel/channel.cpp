@@ -1,39 +1,17 @@
 #include "broker/shovel/channel.h"
 
-#include <algorithm>
-
-#include "broker/amqp_codec/native_frames.h"
+#include "broker/amqp_codec/retry_frames.h"
 
 namespace warren::shovel {
 
 namespace {
 
-using amqp_client::Connection;
-using amqp_client::data_channel;
-
-constexpr std::uint32_t largest_frame = 8u << 20;
-// Small body frames keep the read buffer of a consuming connection small.
-constexpr std::uint32_t delivery_frame = 16u << 10;
 constexpr std::size_t content_header_bytes = 12;  // before the properties
 
-Connection::Options connection_options(const std::string& name, bool consumes,
-                                       bool wants_native_frames) {
-  amqp::FieldTable capabilities;
-  for (const char* one :
-       {"publisher_confirms", "basic.nack", "consumer_cancel_notify", "connection.blocked",
-        "authentication_failure_close", "warren.blocked_updates"})
-    capabilities.add(one, true);
-  if (wants_native_frames) capabilities.add(amqp::native_frames_capability, true);
-  const amqp::FieldTable properties{
-      {"product", "Warren"}, {"connection_name", name}, {"capabilities", capabilities}};
-  return {.handshake = {.client_properties = properties,
-                        .frame_max = consumes ? delivery_frame : largest_frame,
-                        .heartbeat_timeout_s = 30},
-          .max_incoming_frame_bytes = largest_frame,
-          .initial_read_bytes = 2u << 10,
-          .normal_read_bytes = delivery_frame + (4u << 10),
-          .heartbeat_interval = std::chrono::seconds(10),
-          .max_silent_intervals = 6};
+bool belongs_to_delivery(const amqp::Frame& frame) {
+  if (frame.type != amqp::FrameType::method) return true;
+  const std::uint32_t method = amqp::peek_method(frame.payload).key();
+  return method == amqp::BasicDeliver::info.key() || method == amqp::BasicGetOk::info.key();
 }
 
 }  // namespace
@@ -41,18 +19,23 @@ Connection::Options connection_options(const std::string& name, bool consumes,
 Channel::Channel(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance,
                  const std::string& name, bool wants_native_frames)
     : TransferEnd(std::move(event)),
-      connection_(std::make_shared<Connection>(
+      carrier_(std::make_shared<ChannelCarrier>(
           event_->executor(),
-          connection_options(name, allowance != nullptr, wants_native_frames))) {
+          ChannelCarrier::Options{.name = name,
+                                  .side = allowance ? Side::source : Side::destination,
+                                  .wants_native_frames = wants_native_frames})),
+      number_(carrier_->attach(*this)),
+      is_attached_(true) {
   if (allowance) deliveries_.emplace(std::move(allowance));
-  connection_->set_handlers(
-      {.on_frame =
-           [this](const amqp::Frame& frame) {
-             if (!on_frame(frame)) connection_->pause();
-           },
-       .on_read = [this] { event_->notify(); },
-       .on_written = [this](std::size_t bytes) { on_written(bytes); },
-       .on_closed = [this](const amqp_client::CloseReason& reason) { close(reason.summary); }});
+}
+
+Channel::Channel(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance,
+                 std::string name, std::shared_ptr<ConnectionPool> pool, Side side)
+    : TransferEnd(std::move(event)),
+      sharing_(Sharing{std::move(pool), std::move(name), side, allowance}) {
+  if (!allowance) return;
+  deliveries_.emplace(allowance);
+  spool_.emplace(std::move(allowance));
 }
 
 void Channel::prepare(Uri& uri) {
@@ -60,33 +43,76 @@ void Channel::prepare(Uri& uri) {
   is_in_process_ = uri.host.empty();
 }
 
-asio::awaitable<Outcome<>> Channel::reopen() {
+// A connection's channel_max is known only once it is open, so it may have too many members then.
+asio::awaitable<void> Channel::connect(Uri uri, ConnectInProcess connect_in_process) {
+  if (!sharing_) co_return co_await TransferEnd::connect(std::move(uri), connect_in_process);
+  while (is_connected() && !is_attached_) {
+    carrier_ =
+        sharing_->pool->carrier_for(uri, sharing_->name, sharing_->side, sharing_->is_private);
+    if (carrier_->is_closed()) co_return close(carrier_->close_reason().summary);
+    number_ = carrier_->attach(*this);
+    is_attached_ = true;
+    while (is_connected() && connection().state() == amqp_client::Connection::State::opening)
+      co_await event_->wait(Clock::time_point::max());
+    if (number_.value > carrier_->channel_max()) release();
+  }
+  if (is_attached_ && sharing_->allowance) sharing_->allowance->share_buffers(carrier_->backlogs());
+}
+
+void Channel::release() {
+  if (std::exchange(is_attached_, false))
+    carrier_->detach(number_, std::exchange(phase_, Phase::closed));
+}
+
+asio::awaitable<Outcome<>> Channel::close_channel() {
   if (!is_connected()) co_return std::unexpected(inbox_.error);
-  if (has_native_frames() && deliveries_) deliveries_->accept_native_frames();
   inbox_.error.clear();
   inbox_.code = 0;
-  const bool was_open = std::exchange(is_open_, false);
+  const bool was_open = phase_ == Phase::open;
   // The broker sends close-ok even if it is closing the channel at the same moment.
-  if (was_open) send(amqp::ChannelClose{200, "done"});
+  send(amqp::ChannelClose{200, "done"});
+  if (was_open) phase_ = Phase::closing;
   discard_deliveries();
   resume();
-  if (was_open) {
-    const auto closed = co_await reply(amqp::ChannelCloseOk::info.key());
-    if (!closed) co_return std::unexpected(closed.error());
-  }
+  if (!was_open) co_return Outcome<>();
+  co_return without_value(co_await reply(amqp::ChannelCloseOk::info.key()));
+}
+
+asio::awaitable<Outcome<>> Channel::reopen() {
+  if (is_connected() && deliveries_ && has_native_frames()) deliveries_->accept_native_frames();
+  if (Outcome<> closed = co_await close_channel(); !closed) co_return closed;
+  if (!is_connected()) co_return std::unexpected(inbox_.error);
   inbox_.confirms.clear();
   inbox_.replies.clear();
+  arriving_token_.reset();
   discards_deliveries_ = false;
   published_ = 0;
+  phase_ = Phase::open;
   const auto opened = co_await call<amqp::ChannelOpenOk>(amqp::ChannelOpen{});
   co_return without_value(opened);
 }
 
-asio::awaitable<Outcome<>> Channel::subscribe(Subscription subscription) {
+// A blocked connection would not answer.
+asio::awaitable<void> Channel::disconnect() {
+  if (!sharing_) co_return co_await TransferEnd::disconnect();
+  if (!is_blocked()) (void)co_await close_channel();
+  close("closed");
+}
+
+void Channel::flush() {
+  if (is_attached_) connection().flush();
+}
+
+void Channel::begin_subscribe(const Subscription& subscription) {
   send(amqp::BasicQos{0, subscription.prefetch});
-  const auto started = co_await call<amqp::BasicConsumeOk>(
-      amqp::BasicConsume{.queue = subscription.queue, .arguments = subscription.arguments});
-  if (started) consumer_tag_ = started->consumer_tag;
+  send(amqp::BasicConsume{.queue = subscription.queue,
+                          .consumer_tag = subscription.consumer_tag,
+                          .arguments = subscription.arguments});
+}
+
+asio::awaitable<Outcome<>> Channel::subscribe(Subscription subscription) {
+  if (inbox_.error.empty()) begin_subscribe(subscription);
+  const auto started = co_await receive<amqp::BasicConsumeOk>();
   co_return without_value(started);
 }
 
@@ -108,74 +134,98 @@ asio::awaitable<Outcome<>> Channel::select_confirms() {
   co_return without_value(selected);
 }
 
-// Skips the replies to methods that were sent with send().
+// Skips the replies to methods that were sent with send(). During an alarm, another channel's
+// publish can block a shared connection, and a new channel would get no answer either.
 asio::awaitable<Outcome<amqp::Method>> Channel::reply(std::uint32_t wanted) {
   flush();
-  for (const auto deadline = Clock::now() + reply_timeout; Clock::now() < deadline;) {
+  for (auto deadline = Clock::now() + reply_timeout; Clock::now() < deadline;) {
     while (!inbox_.replies.empty()) {
       amqp::Method method = std::move(inbox_.replies.front());
       inbox_.replies.pop_front();
       if (amqp::info_of(method).key() == wanted) co_return method;
     }
     if (!inbox_.error.empty()) co_return std::unexpected(inbox_.error);
+    const bool waits_for_alarm = sharing_ && is_blocked();
     co_await event_->wait(deadline);
+    if (waits_for_alarm) deadline = Clock::now() + reply_timeout;
   }
   time_out();
   co_return std::unexpected(inbox_.error);
 }
 
 void Channel::send(const amqp::Method& method) {
-  if (unwritten_.body.size() > 0) return unwritten_.methods.push_back(method);
-  connection_->send(method);
+  if (phase_ != Phase::open) return;
+  if (!std::holds_alternative<amqp::BasicAck>(method))
+    unanswered_method_ = amqp::info_of(method).key();
+  carrier_->send(number_, method);
 }
 
 std::uint64_t Channel::publish(const Message& message, bool mandatory) {
-  CHECK(!is_congested(), "a publish on a congested channel");
-  connection_->writer().method(
-      data_channel, amqp::BasicPublish{0, message.exchange, message.routing_key, mandatory});
-  if (has_native_frames())
-    amqp::write_native_frames(connection_->writer(), data_channel, message.native);
-  connection_->writer().content_header(data_channel, message.properties, message.body.size());
-  unwritten_.body = message.body;
-  write_body();
+  // The broker would close the connection, and with it the other channels.
+  if (sharing_ && message.properties.size() > properties_limit())
+    end_channel(311, fmt::format("the properties of a message have {} bytes, but only {} fit into "
+                                 "a frame: raise frame_max, or remove the message at the source",
+                                 message.properties.size(), properties_limit()));
+  else if (phase_ == Phase::open)
+    carrier_->publish(number_, message, mandatory, has_native_frames());
   return ++published_;
 }
 
-void Channel::write_body() {
-  auto& [body, offset, methods] = unwritten_;
-  const std::size_t limit = piece_bytes(body);
-  while (offset < body.size() && connection_->unsent_bytes() < limit) {
-    const auto piece = body.read(offset, std::min<std::uint64_t>(limit, body.size() - offset));
-    if (!piece) return close(piece.error());
-    connection_->writer().body(data_channel, *piece);
-    offset += piece->size();
-  }
-  if (offset < body.size()) return;
-  for (const amqp::Method& method : std::exchange(unwritten_, {}).methods)
-    send(method);
+bool Channel::is_congested() const {
+  if (!is_attached_ || !carrier_->is_congested()) return false;
+  carrier_->await_room(number_);
+  return true;
 }
 
-bool Channel::is_congested(std::size_t unsent_bytes) const {
-  return unwritten_.body.size() > 0 || unsent_bytes >= write_bytes;
+const amqp::FieldTable& Channel::server_properties() const {
+  return carrier_->connection().server_properties();
 }
 
 std::size_t Channel::properties_limit() const {
-  return connection_->writer().frame_max() - amqp::frame_overhead - content_header_bytes;
+  return carrier_->connection().writer().frame_max() - amqp::frame_overhead - content_header_bytes;
 }
 
-void Channel::on_written(std::size_t bytes) {
-  const bool was_congested = is_congested(connection_->unsent_bytes() + bytes);
-  write_body();
-  if (was_congested && !is_congested()) event_->notify();
+bool Channel::has_native_frames() const {
+  return is_in_process_ || carrier_->connection().has_native_frames();
+}
+
+std::uint16_t Channel::connection_close_code() const {
+  return carrier_ ? carrier_->close_reason().code : std::uint16_t{0};
+}
+
+bool Channel::may_have_closed_connection() const {
+  return unanswered_method_ != 0 && carrier_->close_reason().method == unanswered_method_;
+}
+
+bool Channel::is_blocked() const {
+  return carrier_ && carrier_->connection().blocked_reason();
 }
 
 bool Channel::is_blocked_on_memory() const {
-  return is_blocked() && connection_->blocked_reason()->contains("memory");
+  return is_blocked() && carrier_->connection().blocked_reason()->contains("memory");
+}
+
+bool Channel::is_paused() {
+  return sharing_ ? spool_ && !spool_->empty() : TransferEnd::is_paused();
+}
+
+bool Channel::resume() {
+  if (!sharing_) return TransferEnd::resume();
+  bool has_taken = false;
+  while (is_paused() && is_connected()) {
+    const Outcome<amqp::Frame> frame = spool_->front();
+    if (!frame) close(frame.error());
+    if (!frame || !take_frame(*frame)) break;
+    spool_->pop();
+    has_taken = true;
+  }
+  return has_taken;
 }
 
 void Channel::discard_deliveries() {
   discards_deliveries_ = true;
   if (deliveries_) deliveries_->reset();
+  if (spool_) spool_->clear();
   inbox_.messages.clear();
   inbox_.problem.clear();
 }
@@ -183,17 +233,37 @@ void Channel::discard_deliveries() {
 void Channel::for_each_body(const std::function<void(Body&)>& visit) {
   for (Message& message : inbox_.messages)
     visit(message.body);
-  visit(unwritten_.body);
+  if (Body* body = is_attached_ ? carrier_->unwritten_body(number_) : nullptr) visit(*body);
+}
+
+// Replies and errors overtake the deliveries that are spooled.
+bool Channel::on_frame(const amqp::Frame& frame) {
+  if (!sharing_) return take_frame(frame);
+  if (frame.type == amqp::FrameType::method) event_->notify();
+  const bool waits_in_line = is_paused() && belongs_to_delivery(frame);
+  const std::size_t before = inbox_.messages.size();
+  if (waits_in_line || !take_frame(frame))
+    if (const Outcome<> spooled = spool_->push(frame); !spooled) close(spooled.error());
+  if (inbox_.messages.size() != before || is_paused()) event_->notify();
+  return true;
 }
 
 // Returns false if the frame cannot be handled yet.
-bool Channel::on_frame(const amqp::Frame& frame) {
+bool Channel::take_frame(const amqp::Frame& frame) {
   if (frame.type == amqp::FrameType::method) {
     Result<amqp::Method> method = amqp::decode_method(frame.payload);
     method ? on_method(*std::move(method)) : close(method.error().text);
     return true;
   }
-  if (frame.type == amqp::FrameType::heartbeat || !deliveries_) return true;
+  if (frame.type == amqp::FrameType::heartbeat) return true;
+  if (!deliveries_) {
+    if (const auto piece = amqp::retry_piece_of(frame)) {
+      if (!arriving_token_) arriving_token_.emplace();
+      if (arriving_token_->append(*piece).size() > amqp::retry_token_limit)
+        close("the broker sent a retry token that is too large");
+    }
+    return true;
+  }
   const Outcome<DeliveryReader::Step> step = deliveries_->add(frame);
   inbox_.problem = deliveries_->problem();
   if (!step) close(step.error());
@@ -207,36 +277,49 @@ void Channel::begin_content(const auto& delivery) {
                       std::string(delivery.routing_key)});
 }
 
+void Channel::end_channel(std::uint16_t code, std::string text) {
+  if (phase_ != Phase::open || !inbox_.error.empty()) return;
+  inbox_.error = std::move(text);
+  inbox_.code = code;
+  event_->notify();
+}
+
+// The messages of one window usually have the same token, and then share it.
+void Channel::on_nack(const amqp::BasicNack& nack) {
+  std::optional<std::string> token = std::exchange(arriving_token_, std::nullopt);
+  if (!inbox_.error.empty()) return;
+  inbox_.confirms.push_back({nack.delivery_tag, nack.multiple, false});
+  if (!token) return;
+  if (!last_token_ || *last_token_ != *token)
+    last_token_ = std::make_shared<const std::string>(*std::move(token));
+  inbox_.confirms.back().retry_token = last_token_;
+}
+
 void Channel::on_method(amqp::Method method) {
-  const auto end_channel = [this](std::uint16_t code, std::string text) {
-    if (!is_open_ || !inbox_.error.empty()) return;
-    inbox_.error = std::move(text);
-    inbox_.code = code;
-  };
-  const auto confirm = [this](const auto& answer, bool accepted) {
-    // A returned message is confirmed too, although no queue has it, so ignore confirms after
-    // errors.
-    if (inbox_.error.empty())
-      inbox_.confirms.push_back({answer.delivery_tag, answer.multiple, accepted});
-  };
   if (const auto* delivery = std::get_if<amqp::BasicDeliver>(&method)) {
     begin_content(*delivery);
   } else if (const auto* got = std::get_if<amqp::BasicGetOk>(&method)) {
     begin_content(*got);
   } else if (const auto* ack = std::get_if<amqp::BasicAck>(&method)) {
-    confirm(*ack, true);
+    // A returned message is confirmed too, although no queue has it, so ignore confirms after
+    // errors.
+    if (inbox_.error.empty()) inbox_.confirms.push_back({ack->delivery_tag, ack->multiple, true});
   } else if (const auto* nack = std::get_if<amqp::BasicNack>(&method)) {
-    confirm(*nack, false);
+    on_nack(*nack);
   } else if (std::holds_alternative<amqp::BasicReturn>(method)) {
     end_channel(312, "the queue no longer exists");
   } else if (std::holds_alternative<amqp::BasicCancel>(method)) {
     end_channel(404, "the queue was deleted, or its node is down");
   } else if (const auto* refusal = std::get_if<amqp::ChannelClose>(&method)) {
     end_channel(refusal->reply_code, refusal->reply_text);
-    is_open_ = false;
-    send(amqp::ChannelCloseOk{});
+    if (phase_ == Phase::open) phase_ = Phase::closed;
+    unanswered_method_ = 0;
+    carrier_->send(number_, amqp::ChannelCloseOk{});
   } else {
-    is_open_ |= std::holds_alternative<amqp::ChannelOpenOk>(method);
+    if (std::holds_alternative<amqp::ChannelCloseOk>(method)) phase_ = Phase::closed;
+    if (const auto* started = std::get_if<amqp::BasicConsumeOk>(&method))
+      consumer_tag_ = started->consumer_tag;
+    if (!std::holds_alternative<amqp::BasicQosOk>(method)) unanswered_method_ = 0;
     inbox_.replies.push_back(std::move(method));
   }
 }

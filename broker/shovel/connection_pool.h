@@ -54,6 +54,7 @@ class ConnectionPool {
     Side side = Side::source;
     bool is_private = false;
     std::weak_ptr<ChannelCarrier> carrier;
+    bool is_closed() const;
   };
 
   const asio::any_io_executor executor_;

@@ -10,7 +10,7 @@
 namespace warren::shovel {
 
 void DeliveryReader::begin(Message message) {
-  reset();
+  if (state_ != State::idle) reset();
   message_ = std::move(message);
   state_ = State::header;
 }
@@ -35,7 +35,8 @@ Outcome<DeliveryReader::Step> DeliveryReader::add_header(std::string_view payloa
     return fault("the broker sent an invalid content header");
   // Wait instead of failing: reconnecting would redeliver the same message, and count against its
   // delivery limit.
-  if (const auto scan = amqp::scan_properties(header.rest()); !scan)
+  const auto scan = amqp::scan_properties(header.rest());
+  if (!scan)
     return wait_because("the properties of the next message cannot be read: " + scan.error().text);
   const std::size_t names = message_.exchange.size() + message_.routing_key.size();
   auto admission = allowance_->admit(names + message_.native.size() + header.rest().size(), size_);
@@ -49,6 +50,7 @@ Outcome<DeliveryReader::Step> DeliveryReader::add_header(std::string_view payloa
   }
   message_.charge = std::move(admission->charge);
   message_.properties = header.rest();
+  message_.may_have_user_id = scan->user_id.has_value();
   state_ = State::body;
   return size_ == 0 ? Step::complete : Step::more;
 }

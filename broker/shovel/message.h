@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "broker/shovel/body.h"
@@ -18,6 +19,9 @@ struct Message {
   std::uint64_t offset = 0;  // the stream offset; set only by a migration
   Charge charge;
   std::string native;  // see base/native_format.h; empty for an AMQP 0-9-1 message
+  // From its last nack; see amqp_codec/retry_frames.h.
+  std::shared_ptr<const std::string> retry_token;
+  bool may_have_user_id = true;  // false saves a scan of the properties
 };
 
 }  // namespace warren::shovel

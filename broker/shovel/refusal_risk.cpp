@@ -19,7 +19,9 @@ bool is_new(const auto& names, std::string_view name) {
 
 bool RefusalRisk::may_publish(const Message& message, std::size_t unconfirmed) {
   if (last_was_risky_ && unconfirmed > 0) return false;
-  const auto user_id = amqp::scan_properties(message.properties).value().user_id;
+  const auto user_id = message.may_have_user_id
+                           ? amqp::scan_properties(message.properties).value().user_id
+                           : std::nullopt;
   const bool has_new_user = user_id && is_new(user_ids_, *user_id);
   const bool has_new_exchange = is_new(exchanges_, message.exchange);
   const bool is_risky = has_new_user || has_new_exchange || message.body.size() > largest_body_ ||

@@ -14,8 +14,10 @@ class RetrySchedule {
 
   // The pause doubles up to 8 s. If a retry `may_duplicate` the message, the pause then keeps
   // growing by a quarter, so that the delay stays small compared with the length of the stall.
-  explicit RetrySchedule(bool may_duplicate = false)
-      : max_pause_(may_duplicate ? max_duplicating_pause : max_doubled_pause) {}
+  explicit RetrySchedule(bool may_duplicate = false) { set_may_duplicate(may_duplicate); }
+  void set_may_duplicate(bool may_duplicate) {
+    max_pause_ = may_duplicate ? max_duplicating_pause : max_doubled_pause;
+  }
 
   // How many of the `refused` messages to publish now. REQUIRES: no message is unconfirmed.
   std::size_t due(Time now, std::size_t refused);
@@ -32,7 +34,7 @@ class RetrySchedule {
   static constexpr std::chrono::milliseconds first_pause{500}, max_doubled_pause{8000};
   static constexpr std::chrono::minutes max_duplicating_pause{10};
 
-  std::chrono::milliseconds max_pause_;
+  std::chrono::milliseconds max_pause_{};
   std::optional<std::size_t> left_;  // if more than this are refused, the last attempt failed
   std::optional<Time> paused_until_;
   std::chrono::milliseconds pause_ = first_pause;

@@ -163,9 +163,10 @@ class Shovel::Impl {
   void on_full(bool is_full) {
     set_running();
     if (!is_full) return;
-    reason_ = may_fan_out() ? "the destination rejects messages: a queue may be full. Each retry "
-                              "duplicates a message in the other queues that it is routed to"
-                            : "the destination rejects messages: it may be full";
+    reason_ = engine_.retries_duplicate()
+                  ? "the destination rejects messages: a queue may be full. Each retry "
+                    "duplicates a message in the other queues that it is routed to"
+                  : "the destination rejects messages: it may be full";
     if (definition_.destination.address) reason_ += ". A message may also be unroutable or invalid";
     if (Clock::now() < next_full_warning_) return;
     next_full_warning_ = Clock::now() + full_warning_interval;

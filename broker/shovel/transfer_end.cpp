@@ -6,6 +6,14 @@ using amqp_client::BasicConnection;
 
 asio::awaitable<Outcome<>> TransferEnd::open(Uri uri, ConnectInProcess connect_in_process) {
   prepare(uri);
+  co_await connect(uri, std::move(connect_in_process));
+  const Outcome<> opened = co_await reopen();
+  if (opened) co_return opened;
+  close(opened.error());
+  co_return fault("{}: {}", uri.redacted(), opened.error());
+}
+
+asio::awaitable<void> TransferEnd::connect(Uri uri, ConnectInProcess connect_in_process) {
   if (!uri.host.empty())
     connection().open(uri);
   else if (auto socket = connect_in_process(event_->executor()))
@@ -13,10 +21,6 @@ asio::awaitable<Outcome<>> TransferEnd::open(Uri uri, ConnectInProcess connect_i
   else
     close(socket.error().text);
   co_await wait_while(BasicConnection::State::opening);
-  const Outcome<> opened = co_await reopen();
-  if (opened) co_return opened;
-  close(opened.error());
-  co_return fault("{}: {}", uri.redacted(), opened.error());
 }
 
 asio::awaitable<void> TransferEnd::wait_while(BasicConnection::State state) {
@@ -38,7 +42,7 @@ asio::awaitable<void> TransferEnd::disconnect() {
 void TransferEnd::close(const std::string& reason) {
   if (is_connected()) inbox_.error = reason;
   inbox_.code = 0;
-  connection().close();
+  release();
   event_->notify();
 }
 

@@ -26,6 +26,8 @@ struct Confirm {
   std::uint64_t sequence = 0;
   bool multiple = false, accepted = false;
   std::uint64_t first = 0;  // with `multiple`, the lowest sequence number that it covers
+  // Of a nack. Null unless the broker knows where a retry must go; see amqp_codec/retry_frames.h.
+  std::shared_ptr<const std::string> retry_token;
 };
 
 // What has arrived from the broker. The owner removes what it has processed.
@@ -43,6 +45,7 @@ struct Subscription {
   amqp::FieldTable arguments;  // as for basic.consume
   std::uint16_t prefetch = 0;
   std::uint64_t limit = UINT64_MAX;  // how many messages are wanted; more may arrive
+  std::string consumer_tag;          // ignored by a Link
 };
 
 class TransferEnd {
@@ -57,8 +60,8 @@ class TransferEnd {
   // Ends one transfer, and prepares for the next.
   virtual asio::awaitable<Outcome<>> reopen() = 0;
   // Closes the connection after the broker has processed everything that was sent.
-  asio::awaitable<void> disconnect();
-  // Closes the socket at once.
+  virtual asio::awaitable<void> disconnect();
+  // Closes the socket at once, or only the channel if the connection is shared.
   void close(const std::string& reason);
   // Sends what the other calls have buffered.
   virtual void flush() { connection().flush(); }
@@ -75,8 +78,8 @@ class TransferEnd {
   // Acknowledges one message at the end of a transfer.
   virtual void acknowledge(std::uint64_t tag) = 0;
   // Reading pauses when a delivery does not fit the allowance. Returns whether it has continued.
-  bool resume() { return connection().resume(); }
-  bool is_paused() { return connection().is_paused(); }
+  virtual bool resume() { return connection().resume(); }
+  virtual bool is_paused() { return connection().is_paused(); }
   // The source has no more messages for the subscription. A Channel cannot tell; see DrainDetector.
   virtual bool is_drained() { return false; }
   // Drops the deliveries of this transfer, so that the replies behind them can be read.
@@ -91,15 +94,17 @@ class TransferEnd {
   virtual bool is_blocked() const = 0;
   virtual bool is_blocked_on_memory() const = 0;
 
- protected:
   static constexpr std::chrono::seconds reply_timeout{60};
   // The output buffer is full at this size.
   static constexpr std::size_t write_bytes = 32u << 10;
-
-  explicit TransferEnd(std::shared_ptr<AsyncEvent> event) : event_(std::move(event)) {}
-
   // How much of `body` to buffer at once.
   static std::size_t piece_bytes(const Body& body);
+
+ protected:
+  explicit TransferEnd(std::shared_ptr<AsyncEvent> event) : event_(std::move(event)) {}
+
+  // Returns once the connection has opened or failed.
+  virtual asio::awaitable<void> connect(Uri uri, ConnectInProcess connect_in_process);
   void time_out();
 
   const std::shared_ptr<AsyncEvent> event_;
@@ -109,6 +114,7 @@ class TransferEnd {
   virtual amqp_client::BasicConnection& connection() = 0;
   // Called before connecting. It may fill in the defaults of its protocol.
   virtual void prepare(Uri&) {}
+  virtual void release() { connection().close(); }
   asio::awaitable<void> wait_while(amqp_client::BasicConnection::State state);
 };
 

@@ -1,5 +1,6 @@
 #include "broker/shovel/window.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace warren::shovel {
@@ -10,12 +11,21 @@ void Window::add(Message message, std::uint64_t sequence) {
   entries_.push_back({std::move(message), sequence});
 }
 
-void Window::confirm(std::uint64_t sequence, bool multiple, bool accepted, std::uint64_t first) {
-  for (std::size_t at = ackable_; at < entries_.size(); ++at) {
-    Entry& entry = entries_[at];
-    const bool is_covered = entry.sequence == sequence ||
-                            (multiple && entry.sequence >= first && entry.sequence < sequence);
-    if (!is_covered || entry.state != State::unconfirmed) continue;
+void Window::skip(std::uint64_t tag) {
+  entries_.push_back({{.tag = tag}, 0, State::skipped});
+  advance();
+}
+
+// The unconfirmed messages are in the order of their sequence numbers, because refused ones are
+// republished only while none is unconfirmed.
+void Window::confirm(std::uint64_t sequence, bool multiple, bool accepted, std::uint64_t first,
+                     const std::shared_ptr<const std::string>& retry_token) {
+  for (auto at = entries_.begin() + static_cast<std::ptrdiff_t>(ackable_); at != entries_.end();
+       ++at) {
+    Entry& entry = *at;
+    if (entry.state != State::unconfirmed) continue;
+    if (entry.sequence > sequence) break;
+    if (entry.sequence < (multiple ? std::min(first, sequence) : sequence)) continue;
     --unconfirmed_;
     entry.state = accepted ? State::accepted : State::refused;
     if (accepted) {
@@ -24,11 +34,24 @@ void Window::confirm(std::uint64_t sequence, bool multiple, bool accepted, std::
       entry.message = {.tag = whole.tag, .offset = whole.offset};
     } else {
       ++refused_;
+      if (retry_token) entry.message.retry_token = retry_token;
     }
     if (!multiple) break;
   }
-  while (ackable_ < entries_.size() && entries_[ackable_].state == State::accepted)
-    ++ackable_;
+  advance();
+}
+
+void Window::advance() {
+  for (; ackable_ < entries_.size(); ++ackable_)
+    if (const State state = entries_[ackable_].state;
+        state != State::accepted && state != State::skipped)
+      return;
+}
+
+std::size_t Window::published_among(std::size_t count) const {
+  return static_cast<std::size_t>(
+      std::count_if(entries_.begin(), entries_.begin() + static_cast<std::ptrdiff_t>(count),
+                    [](const Entry& entry) { return entry.state != State::skipped; }));
 }
 
 void Window::republish(const std::function<std::optional<std::uint64_t>(const Message&)>& publish) {

@@ -1,0 +1,79 @@
+// SourceFlow: the source's side of one transfer. It starts and ends the deliveries, and
+// acknowledges the messages that the window releases. Owned by a Transfer. One thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "broker/shovel/consumer_control.h"
+#include "broker/shovel/drain_detector.h"
+#include "broker/shovel/transfer_engine.h"
+#include "broker/shovel/window.h"
+
+namespace warren::shovel {
+
+class SourceFlow {
+ public:
+  // All arguments must outlive this. `is_controlled`: a ConsumerControl decides when to consume.
+  SourceFlow(TransferEngine& engine, TransferStatus& status, const TransferRequest& request,
+             Window& window, bool is_controlled);
+
+  TransferEnd& end() { return from_; }
+  asio::awaitable<Outcome<>> start();
+  // Fails if the source has failed, or has not answered in time.
+  Outcome<> process_replies();
+  // Starts, cancels or probes the consumer as needed.
+  void update_consumer(bool is_refused);
+  // Asks for the next messages of a transfer `by_get`.
+  void get();
+  // The latest time for the next update_consumer().
+  Clock::time_point next_wakeup() const;
+
+  // Call for each message that enters the window.
+  void on_taken(std::uint64_t tag);
+  // Call for a message that stays at the source; see TransferRequest::takes.
+  void on_left() { ++left_; }
+  Outcome<> acknowledge(bool is_destination_up);
+  // Otherwise these messages would be transferred twice. A stream position cannot record gaps.
+  void acknowledge_out_of_order();
+
+  // Leaves all further messages at the source.
+  void defer() { is_deferred_ = true; }
+  bool is_deferred() const { return is_deferred_; }
+  bool wants_more() const { return !is_deferred_ && consumed() < limit_; }
+  // More messages can arrive before any is acknowledged.
+  bool expects_more() { return arrived() < limit_ && flow_ == Flow::open && !from_.is_paused(); }
+  // No more messages arrive.
+  bool has_ended() const;
+
+ private:
+  enum class Flow : std::uint8_t { open, cancelling, closed };
+
+  std::uint64_t consumed() const { return acknowledged_ + left_ + window_.size(); }
+  std::uint64_t arrived() const { return consumed() + from_.inbox().messages.size(); }
+  Subscription subscription(std::uint64_t prefetch) const;
+  void process(const amqp::Method& reply);
+  void control_consumer(bool is_ending, bool is_refused);
+  void probe_backlog();
+  bool is_drained();
+  void acknowledge_each(std::uint64_t count);
+
+  TransferEngine& engine_;
+  TransferStatus& status_;
+  const TransferRequest& request_;
+  Window& window_;
+  TransferEnd& from_;
+  const std::uint64_t limit_, prefetch_;
+  Flow flow_ = Flow::open;
+  DrainDetector drain_detector_;
+  std::optional<ConsumerControl> control_;
+  Clock::time_point control_sent_at_, probed_at_;
+  bool awaits_backlog_ = false, is_deferred_ = false;
+  std::uint64_t acknowledged_ = 0;  // released from the window
+  std::uint64_t gets_ = 0;          // basic.get requests sent, except those with no message to keep
+  std::uint64_t left_ = 0;
+  // Messages that the ack mode acknowledges before their confirm, and the tag of the last.
+  std::uint64_t early_count_ = 0, early_tag_ = 0;
+};
+
+}  // namespace warren::shovel
