@@ -202,6 +202,33 @@ groups:
           summary: "A vhost stores {{ $value | humanizePercentage }} of its max-stored-bytes. Run 'warrenctl list_storage_limits', and consume its messages or raise its limit."
           runbook_url: docs/monitor/troubleshooting.md#vhost_storage_high
 
+  # Links move between nodes, which must not restart an alert.
+  - name: warren-federation
+    rules:
+      - alert: WarrenFederationDown
+        expr: sum without (instance, pod) (warren_federation_links_down) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Federation upstream '{{ $labels.upstream }}' in vhost '{{ $labels.vhost }}' has links that are down or blocked, currently {{ $value }}. Run 'warrenctl federation_status --only-down' for the reason."
+          runbook_url: docs/monitor/troubleshooting.md#federation_down
+
+      - alert: WarrenFederationBehind
+        expr: sum without (instance, pod) (warren_federation_behind_messages) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The links of federation upstream '{{ $labels.upstream }}' in vhost '{{ $labels.vhost }}' are {{ $value | humanize }} messages behind. Run 'warrenctl diagnose' to see which."
+          runbook_url: docs/monitor/troubleshooting.md#federation_behind
+
+      - alert: WarrenFederationPaused
+        expr: sum without (instance, pod, status) (rabbitmq_federation_links{status="paused"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Federation links have been paused for an hour, currently {{ $value }}. Run 'warrenctl diagnose' to see how to resume them."
+          runbook_url: docs/monitor/troubleshooting.md#federation_paused
+
   - name: warren-certificates
     rules:
       - alert: WarrenCertificateExpiring

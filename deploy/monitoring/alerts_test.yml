@@ -194,3 +194,42 @@ tests:
           - {labels: '{alertname="WarrenQueuePaused",job="sick"}', value: 1}
           - {labels: '{alertname="WarrenVhostStorageFull",job="sick"}', value: 1}
           - {labels: '{alertname="WarrenVhostStorageHigh",job="sick"}', value: 1}
+
+  # A link that moves to another node does not restart these alerts. A short outage causes none.
+  - interval: 1m
+    input_series:
+      - {series: 'warren_federation_links_down{instance="a",vhost="/",upstream="london"}', values: _x11 2x2 stale}
+      - {series: 'warren_federation_links_down{instance="b",vhost="/",upstream="london"}', values: _x14 2x3}
+      - {series: 'warren_federation_links_down{instance="c",vhost="/",upstream="london"}', values: _x16 1x1}
+      - {series: 'warren_federation_links_down{instance="a",vhost="/",upstream="restarted"}', values: _x15 9x2}
+      - {series: 'warren_federation_links_down{instance="sound"}', values: 0x17}
+      - {series: 'warren_federation_behind_messages{instance="a",vhost="/",upstream="paris"}', values: 11000x8 stale}
+      - {series: 'warren_federation_behind_messages{instance="b",vhost="/",upstream="paris"}', values: _x9 12000x8}
+      - {series: 'warren_federation_behind_messages{instance="a",vhost="/",upstream="resumed"}', values: _x9 900000-100000x8}
+      - {series: 'warren_federation_behind_messages{instance="sound"}', values: 0x17}
+      - {series: 'rabbitmq_federation_links{instance="a",job="sick",status="paused"}', values: 3x30 0x30}
+      - {series: 'rabbitmq_federation_links{instance="b",job="sick",status="paused"}', values: 0x30 3x30}
+      - {series: 'rabbitmq_federation_links{instance="a",job="sound",status="paused"}', values: 0x30 3x30}
+      - {series: 'rabbitmq_federation_links{instance="a",job="sound",status="running"}', values: 3x61}
+    alert_rule_test:
+      - alertname: WarrenFederationDown
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, vhost: /, upstream: london}
+            exp_annotations:
+              summary: "Federation upstream 'london' in vhost '/' has links that are down or blocked, currently 3. Run 'warrenctl federation_status --only-down' for the reason."
+              runbook_url: docs/monitor/troubleshooting.md#federation_down
+      - alertname: WarrenFederationBehind
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, vhost: /, upstream: paris}
+            exp_annotations:
+              summary: "The links of federation upstream 'paris' in vhost '/' are 12k messages behind. Run 'warrenctl diagnose' to see which."
+              runbook_url: docs/monitor/troubleshooting.md#federation_behind
+      - alertname: WarrenFederationPaused
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sick}
+            exp_annotations:
+              summary: "Federation links have been paused for an hour, currently 3. Run 'warrenctl diagnose' to see how to resume them."
+              runbook_url: docs/monitor/troubleshooting.md#federation_paused

@@ -54,7 +54,8 @@ def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
     assert kinds
     assert set(re.findall(r"^### ([a-z_]+)$", page, re.M)) == kinds
     suites = ("cluster/diagnosis", "cluster/kubernetes", "cluster/sick_node", "interop/audit",
-              "interop/controls", "interop/kafka", "interop/stream_protocol", "interop/tls")
+              "interop/controls", "interop/federation", "interop/kafka",
+              "interop/stream_protocol", "interop/tls")
     tests = "".join(file.read_text() for suite in suites
                     for file in (ROOT / "tests" / suite).glob("*_test.py"))
     assert {kind for kind in kinds if f'"{kind}"' not in tests} == set()
@@ -63,7 +64,8 @@ def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
 def test_the_monitoring_pages_name_only_metrics_that_exist() -> None:
     names = r"\b(?:rabbitmq|warren)_[a-z_]*[a-z]\b"
     known = set(re.findall(names, metrics_reference.DOC.read_text()))
-    for page in ("troubleshooting", "health-checks", "message-ages", "streams", "kafka"):
+    for page in ("troubleshooting", "health-checks", "message-ages", "streams", "kafka",
+                 "federation"):
         text = (ROOT / f"docs/monitor/{page}.md").read_text()
         used = {name.replace("_detailed_", "_").removesuffix("_bucket")
                 for name in re.findall(names, text)}
