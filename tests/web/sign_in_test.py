@@ -59,22 +59,23 @@ def test_the_warning_of_a_successful_request_is_shown(visitor):
 
 @pytest.mark.parametrize(("tag", "pages", "actions"), [
     ("management", set(), set()),
-    ("policymaker", {"Shovels"}, {"Add policy"}),
-    ("monitoring", {"Cluster", "Shovels"}, set()),
-    ("administrator", {"Cluster", "Shovels", "Users", "Definitions"},
+    ("policymaker", {"Shovels", "Federation"}, {"Add policy", "Add upstream"}),
+    ("monitoring", {"Cluster", "Shovels", "Federation"}, set()),
+    ("administrator", {"Cluster", "Shovels", "Federation", "Users", "Definitions"},
      {"Add policy", "Add operator policy", "Add shovel", "Add virtual host", "Set user limit",
-      "Drain"})])
+      "Add upstream", "Drain"})])
 def test_a_tag_is_offered_only_what_it_allows(visitor, api, tag, pages, actions):
     add_user(api, tag, tag)
     visitor.sign_in(tag, "secret")
     links = visitor.page.get_by_role("navigation", name="Main").get_by_role("link")
-    assert set(links.all_inner_texts()) & {"Cluster", "Shovels", "Users", "Definitions"} == pages
+    assert set(links.all_inner_texts()) & {"Cluster", "Shovels", "Federation", "Users",
+                                           "Definitions"} == pages
     offered = set()
     for view in links.evaluate_all("links => links.map(link => link.hash)"):
         visitor.open(view)
         expect(visitor.main.get_by_role("alert")).to_have_text([])
         offered |= set(visitor.main.locator(".button").all_inner_texts())
-    assert actions == offered & {"Add policy", "Add operator policy", "Add shovel",
+    assert actions == offered & {"Add policy", "Add operator policy", "Add shovel", "Add upstream",
                                  "Add virtual host", "Set user limit", "Drain"}
     visitor.open("/users")
     expect(visitor.main).to_contain_text("grafana" if "Users" in pages else "No access")
@@ -110,7 +111,7 @@ def test_an_ended_session_does_not_return_with_the_old_password(visitor, api):
 def test_a_monitor_sees_the_clients_of_a_vhost_but_not_its_contents(visitor):
     visitor.sign_in("grafana", "secret")
     vhosts = visitor.main.get_by_label("Show virtual host")
-    for view in ("/queues", "/exchanges", "/policies", "/shovels"):
+    for view in ("/queues", "/exchanges", "/policies", "/shovels", "/federation"):
         visitor.open(view)
         expect(visitor.main).not_to_contain_text("shop")
     for view in ("/vhosts/shop", "/limits"):

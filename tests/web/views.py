@@ -26,6 +26,7 @@ VIEWS = {
     "routing": ("/routing?vhost=shop&exchange=storefront&key=order.paid", "3 queues would get"),
     "shovels": ("/shovels", "invoices.archive"),
     "shovel": ("/dynamic-shovels/shop/archive-invoices", "Forwarded"),
+    "federation": ("/federation?vhost=shop", "No links"),
     "connections": ("/connections", "checkout-api"),
     "connection": ("/connections/{connection}", "Pika Python Client Library"),
     "channels": ("/channels", "checkout"),

@@ -86,10 +86,17 @@ def plant_definitions(api: Management) -> None:
         api.do("PUT", f"parameters/shovel/%2F/{name}", {"value": {
             "src-uri": [source], "src-queue": "from", "dest-uri": uri, "dest-queue": "it",
             "dest-add-forward-headers": True}})
-    api.do("PUT", "parameters/federation-upstream/%2F/it", {"value": {"uri": uri}})
+        api.do("PUT", f"parameters/federation-upstream/%2F/{name}", {"value": {
+            "uri": source, "exchange": "amq.topic", "queue": "from"}})
+    api.do("PUT", "exchanges/%2F/it", {"type": "topic"})
+    api.do("PUT", "queues/%2F/it", {"durable": True})
+    api.do("PUT", "policies/%2F/it", {"pattern": "^it$",
+                                      "definition": {"federation-upstream-set": "all"}})
     api.do("PUT", "global-parameters/it", {"value": {"uri": uri, "password": SECRET}})
     wait_until(lambda: [row["state"] == "running" or "reason" in row
                         for row in api.get("shovels")] == [True] * 3)
+    wait_until(lambda: sorted(row["status"] for row in api.get("federation-links"))
+               == ["error"] * 4 + ["running"] * 2)
 
 
 @pytest.fixture(scope="module")
@@ -130,10 +137,11 @@ def test_only_an_administrator_gets_secrets_and_only_in_definitions(node: Node, 
 
 def test_warrenctl_and_the_metrics_show_no_secret(node: Node) -> None:
     for tool in ("warrenctl", "rabbitmqctl"):
-        for command in ("environment", "report", "os_env", "status", "shovel_status", "list_users"):
+        for command in ("environment", "report", "os_env", "status", "shovel_status", "list_users",
+                        "federation_status"):
             for formatter in ("table", "json"):
                 assert_clean(ctl(node, command, "--formatter", formatter, tool=tool), command)
-    for command in ("list_parameters", "list_global_parameters", "security_check"):
+    for command in ("list_parameters", "list_global_parameters", "security_check", "diagnose"):
         assert_clean(ctl(node, command, code=None), command)
     assert_clean(ctl(node, "set_parameter", "shovel", "s", f'{{"src-uri": "amqp://u:{SECRET}@h"',
                      code=None), "invalid JSON")

@@ -31,6 +31,10 @@ def port(cluster):
                            "src-uri": "amqp://127.0.0.1:1", "src-queue": "a",
                            "dest-uri": "amqp://127.0.0.1:1", "dest-queue": "b"}}}.items():
         api.do("PUT", f"{path}/theirs/{SECRET}", body)
+    api.do("PUT", f"parameters/federation-upstream/theirs/{SECRET}",
+           {"value": {"uri": "amqp://127.0.0.1:1", "paused": True}})
+    api.do("PUT", "policies/theirs/federated", {"pattern": "^amq.topic$",
+                                                "definition": {"federation-upstream": SECRET}})
     api.do("POST", f"bindings/theirs/e/{SECRET}/q/{SECRET}", {"routing_key": SECRET})
     api.do("POST", f"exchanges/theirs/{SECRET}/publish", {
         "routing_key": "unbound", "properties": {}, "payload": "", "payload_encoding": "string"})
@@ -86,7 +90,8 @@ def routes_that_show_the_secret(user, routes):
 def test_no_route_shows_the_contents_of_another_vhost(port, routes):
     assert routes_that_show_the_secret(Management(port), routes) >= {
         "queues", "exchanges", "bindings", "policies", "operator-policies", "parameters", "shovels",
-        "warren/search", "warren/problems"}
+        "federation-links", "federation-links/:vhost/state/down", "warren/search",
+        "warren/problems"}
     for tag in TAGS:
         assert routes_that_show_the_secret(Management(port, f"{tag}:secret"), routes) == set(), tag
 

@@ -9,7 +9,8 @@ import { mayMakePolicy } from "../session/access";
 import { withoutPasswords } from "../text/secrets";
 
 export interface Upstream extends InVhost {
-  value: FieldTable & { uri: string | string[]; paused?: boolean };
+  /** `paused` is a list of link ids if an import has paused only the links that it added. */
+  value: FieldTable & { uri: string | string[]; paused?: boolean | string[] };
 }
 
 export const upstreamPath = ({ vhost, name }: InVhost) =>

@@ -43,6 +43,11 @@ export function PauseButton({ vhost, name, paused }: InVhost & { paused?: boolea
   );
 }
 
+function stateOf({ value: { paused } }: Upstream) {
+  if (Array.isArray(paused) && paused.length > 0) return "partly paused";
+  return paused === true ? "paused" : "enabled";
+}
+
 const columns: Column<Upstream>[] = [
   { label: "Name", field: "name" },
   vhostColumn,
@@ -57,14 +62,18 @@ const columns: Column<Upstream>[] = [
   {
     label: "State",
     field: "value.paused",
-    render: ({ value }) => <State state={value.paused ? "paused" : "enabled"} />,
-    exported: ({ value }) => (value.paused ? "paused" : "enabled"),
+    render: (upstream) => <State state={stateOf(upstream)} />,
+    exported: stateOf,
   },
 ];
 
 const rowActions = (upstream: Upstream) => (
   <>
-    <PauseButton vhost={upstream.vhost} name={upstream.name} paused={upstream.value.paused} />
+    <PauseButton
+      vhost={upstream.vhost}
+      name={upstream.name}
+      paused={stateOf(upstream) !== "enabled"}
+    />
     <DialogButton label="Update">
       <UpdateUpstreamDialog upstream={upstream} />
     </DialogButton>
