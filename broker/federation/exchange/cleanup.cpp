@@ -1,0 +1,69 @@
+// Deletes what the link of a federated exchange has left at its upstream.
+#include <map>
+#include <utility>
+
+#include "broker/federation/exchange/command_channel.h"
+#include "broker/federation/exchange/upstream_names.h"
+#include "broker/federation/link_runner.h"
+
+namespace warren::federation {
+
+namespace {
+
+using CleanupStep = CommandChannel::Pending<>;
+
+template <typename Reply>
+CleanupStep delete_if_wanted(CommandChannel& commands, amqp::Method deletion,
+                             const std::function<bool()>& is_wanted) {
+  if (shovel::Outcome<> opened = co_await commands.open(); !opened) co_return opened;
+  if (!is_wanted()) co_return shovel::fault("the link is defined again");
+  const auto deleted = co_await commands.call<Reply>(std::move(deletion));
+  co_return commands.is_not_found() ? shovel::Outcome<>() : shovel::without_value(deleted);
+}
+
+// RabbitMQ closes the connection for `if-unused` on a quorum queue, so this counts the consumers.
+CleanupStep delete_resources(CommandChannel& commands, UpstreamNames names,
+                             const std::function<bool()>& is_wanted) {
+  const auto queue = co_await commands.call<amqp::QueueDeclareOk>(
+      amqp::QueueDeclare{.queue = names.queue(), .passive = true});
+  if (!queue && queue.error().contains(fmt::format("vhost {} not found", names.upstream().vhost)))
+    co_return shovel::Outcome<>();
+  if (!queue && !commands.is_not_found()) co_return std::unexpected(queue.error());
+  if (queue && queue->consumer_count > 0)
+    co_return shovel::fault("the queue '{}' still has a consumer", names.queue());
+  // A 404 can also mean that the queue's node is down, so the deletion is sent anyway.
+  shovel::Outcome<> done = co_await delete_if_wanted<amqp::QueueDeleteOk>(
+      commands, amqp::QueueDelete{.queue = names.queue()}, is_wanted);
+  for (const Letter letter : {Letter::a, Letter::b})
+    if (done)
+      done = co_await delete_if_wanted<amqp::ExchangeDeleteOk>(
+          commands, amqp::ExchangeDelete{.exchange = names.exchange(letter)}, is_wanted);
+  co_return done;
+}
+
+}  // namespace
+
+// The URIs are usually nodes of one cluster, of which one is enough. But each vhost has a queue.
+boost::asio::awaitable<shovel::Outcome<>> clean_up_exchange_link(LinkContext context,
+                                                                 std::function<bool()> is_wanted) {
+  const LinkRecord& record = context.record;
+  if (record.queue.empty()) co_return shovel::Outcome<>();
+  std::map<std::string, shovel::Outcome<>> by_vhost;
+  for (const std::string& uri : record.uris) {
+    const shovel::Outcome<Route> route = choose_route({uri}, record.vhost, context);
+    if (!route) co_return std::unexpected(route.error());
+    const std::string vhost = route->upstream.vhost.value_or("");
+    const auto names = UpstreamNames::of({record.upstream_cluster, vhost, record.upstream_exchange},
+                                         {record.cluster_name, record.vhost, record.exchange});
+    if (!names || (by_vhost.contains(vhost) && by_vhost[vhost])) continue;
+    CommandChannel commands(std::make_shared<shovel::AsyncEvent>(context.executor), context.pool,
+                            route->upstream,
+                            fmt::format("Federation cleanup (upstream: {})", record.upstream_name));
+    by_vhost[vhost] = co_await delete_resources(commands, *names, is_wanted);
+  }
+  for (const auto& [vhost, done] : by_vhost)
+    if (!done) co_return done;
+  co_return shovel::Outcome<>();
+}
+
+}  // namespace warren::federation

@@ -1,0 +1,209 @@
+// The link of a federated exchange. Each attempt transfers the messages of the upstream queue while
+// an UpstreamBinder maintains that queue's bindings.
+#include <boost/asio/experimental/awaitable_operators.hpp>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "broker/federation/engine_terms.h"
+#include "broker/federation/exchange/hop_recorder.h"
+#include "broker/federation/exchange/upstream_binder.h"
+#include "broker/federation/link_runner.h"
+#include "broker/shovel/transfer_engine.h"
+
+namespace warren::federation {
+
+namespace {
+
+// The running coroutine shares it, and may outlive the link.
+class ExchangeTransfer {
+ public:
+  ExchangeTransfer(LinkSpec spec, LinkContext context)
+      : runner_(std::move(spec), std::move(context)),
+        engine_(runner_.context().executor, runner_.context().budget, runner_.context().pool) {
+    engine_.ask_for_native_frames();
+  }
+
+  static boost::asio::awaitable<void> run(std::shared_ptr<ExchangeTransfer> self) {
+    co_await self->runner_.run([&self](Route route) { return self->attempt(std::move(route)); });
+  }
+
+  void stop() {
+    runner_.stop();
+    engine_.abort();
+    if (binder_) binder_->stop();
+  }
+
+  LinkStatus status() {
+    update_status();
+    return runner_.status();
+  }
+
+  void on_bindings(std::span<const catalog::Change<catalog::BindingInfo>> changes) {
+    const auto binding_of = [](const catalog::BindingInfo& info) {
+      return UpstreamBinding::of(info.routing_key, info.arguments.encoded());
+    };
+    // Additions come first, so that a binding that only changes its destination stays bound.
+    for (const auto& change : changes)
+      if (change.is != nullptr) bindings_.add(binding_of(*change.is));
+    for (const auto& change : changes)
+      if (change.was != nullptr) bindings_.remove(binding_of(*change.was));
+    if (binder_) binder_->wake();
+  }
+
+ private:
+  using Step = boost::asio::awaitable<shovel::Outcome<>>;
+
+  Step attempt(Route route) {
+    const shovel::Outcome<> ended = co_await connect_and_transfer(std::move(route));
+    binder_.reset();
+    refusal_.clear();
+    reported_error_.clear();
+    is_full_ = false;
+    co_await engine_.disconnect();
+    co_return std::unexpected(ended ? "the transfer has ended" : to_link_error(ended.error()));
+  }
+
+  Step connect_and_transfer(Route route) {
+    const LinkSpec& spec = runner_.spec();
+    if (auto opened =
+            co_await engine_.open(route.upstream, route.downstream, runner_.connection_name());
+        !opened)
+      co_return opened;
+    const std::string cluster(
+        engine_.source().server_properties().as_string("cluster_name").value_or(""));
+    const auto names = UpstreamNames::of({cluster, route.upstream.vhost.value_or(""), spec.source},
+                                         {runner_.context().cluster_name, spec.vhost, spec.name});
+    if (!names) co_return std::unexpected(names.error());
+    LinkRecord record = runner_.context().record;
+    record.upstream_cluster = cluster;
+    record.queue = names->queue();
+    if (auto saved = co_await runner_.context().save_record(std::move(record)); !saved)
+      co_return saved;
+    if (runner_.is_stopping()) co_return shovel::fault("stopped");
+    binder_ = std::make_unique<UpstreamBinder>(runner_, bindings_, route, *names,
+                                               [this] { update_status(); });
+    if (auto declared = co_await binder_->declare_queue(); !declared) co_return declared;
+    using boost::asio::experimental::awaitable_operators::operator&&;
+    co_return co_await (transfer(std::move(route), *names) && binder_->run());
+  }
+
+  Step transfer(Route route, UpstreamNames names) {
+    const Upstream& settings = runner_.spec().upstream;
+    HopRecorder recorder(names, route.shown_uri, settings);
+    const auto result = co_await engine_.transfer(
+        {.queue = names.queue(),
+         .window = settings.prefetch,
+         .ack_mode = to_engine_mode(settings.ack_mode),
+         .may_fan_out = true,
+         .forwards = [&](shovel::Message& message) { return forward(recorder, message); },
+         .on_transferred = [this](std::uint64_t count) { runner_.count_transferred(count); },
+         .on_full = [this](bool is_full) { on_full(is_full); },
+         .reconnect =
+             [&](std::string reason) {
+               return reconnect(route.downstream, names.queue(), std::move(reason));
+             }});
+    // Each further attempt would count against the message's delivery limit at the upstream.
+    if (has_oversized_message_) {
+      refusal_ = fmt::format(
+          "the headers of a message are too large to add x-received-from to them. Remove it from "
+          "the front of the upstream's queue '{}', and restart the link",
+          names.queue());
+      update_status();
+      while (!runner_.is_stopping())
+        co_await engine_.event().wait(shovel::Clock::time_point::max());
+    }
+    binder_->stop();
+    co_return shovel::without_value(result);
+  }
+
+  bool forward(HopRecorder& recorder, shovel::Message& message) {
+    if (has_oversized_message_ || !recorder.may_forward(message)) return false;
+    const HopRecorder::Verdict verdict = recorder.apply(message);
+    if (verdict == HopRecorder::Verdict::repaired)
+      runner_.note_error(
+          "a message had an x-received-from header that is not an array. It was forwarded with "
+          "that "
+          "value in x-invalid-headers");
+    if (verdict != HopRecorder::Verdict::too_large) return true;
+    has_oversized_message_ = true;
+    engine_.source_end().close("stopped");  // so that the message cannot be acknowledged
+    return false;
+  }
+
+  void on_full(bool is_full) {
+    is_full_ = is_full;
+    refusal_.clear();
+    update_status();
+  }
+
+  // Implements TransferRequest::reconnect.
+  Step reconnect(amqp_client::Uri downstream, std::string queue, std::string reason) {
+    refusal_ = std::move(reason);
+    if (engine_.pending() > 0)
+      refusal_ += fmt::format(
+          ". The link keeps the message and retries, and later ones wait. Remove the cause, or "
+          "pause the link and remove the message from the upstream's queue '{}'",
+          queue);
+    refusal_ = to_link_error(std::move(refusal_));
+    update_status();
+    const auto until = shovel::Clock::now() + runner_.spec().upstream.reconnect_delay;
+    while (!runner_.is_stopping() && shovel::Clock::now() < until)
+      co_await engine_.event().wait(until);
+    co_return co_await engine_.reopen_destination(std::move(downstream), runner_.connection_name());
+  }
+
+  void update_status() {
+    if (!binder_ || runner_.is_stopping()) return;
+    const std::string& error = refusal_.empty() ? binder_->problem() : refusal_;
+    if (error != reported_error_ && !error.empty()) runner_.set_error(error);
+    reported_error_ = error;
+    runner_.set_backlog(binder_->ready_messages() + engine_.pending() +
+                        engine_.source_end().inbox().messages.size());
+    if (!error.empty() || !binder_->is_complete() || !engine_.is_consuming()) return;
+    if (const std::string& problem = engine_.source_end().inbox().problem; !problem.empty())
+      runner_.set_blocked(problem);
+    else if (binder_->is_overdue())
+      runner_.set_blocked("the upstream does not answer");
+    else if (is_full_)
+      runner_.set_blocked("a queue behind the exchange refuses messages: it may be full");
+    else if (engine_.destination_end().is_blocked())
+      runner_.set_blocked("this cluster has a resource alarm");
+    else
+      runner_.set_running();
+  }
+
+  LinkRunner runner_;
+  BindingTracker bindings_;
+  shovel::TransferEngine engine_;
+  std::unique_ptr<UpstreamBinder> binder_;  // only while both ends are connected
+  std::string refusal_;                     // why the link cannot publish its next message
+  std::string reported_error_;
+  bool is_full_ = false, has_oversized_message_ = false;
+};
+
+class ExchangeLink final : public Link {
+ public:
+  ExchangeLink(LinkSpec spec, LinkContext context)
+      : transfer_(std::make_shared<ExchangeTransfer>(std::move(spec), std::move(context))) {}
+  ~ExchangeLink() override { transfer_->stop(); }
+  ExchangeLink(const ExchangeLink&) = delete;
+  ExchangeLink& operator=(const ExchangeLink&) = delete;
+
+  boost::asio::awaitable<void> run() override { return ExchangeTransfer::run(transfer_); }
+  LinkStatus status() const override { return transfer_->status(); }
+  void on_bindings(std::span<const catalog::Change<catalog::BindingInfo>> changes) override {
+    transfer_->on_bindings(changes);
+  }
+
+ private:
+  std::shared_ptr<ExchangeTransfer> transfer_;
+};
+
+}  // namespace
+
+std::unique_ptr<Link> make_exchange_link(LinkSpec spec, LinkContext context) {
+  return std::make_unique<ExchangeLink>(std::move(spec), std::move(context));
+}
+
+}  // namespace warren::federation
