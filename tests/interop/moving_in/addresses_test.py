@@ -123,7 +123,7 @@ def test_parameters_are_for_policy_makers_of_their_vhost(warren: Management) -> 
         warren.do("PUT", f"users/{tag}", {"password": "p", "tags": tag})
     for vhost in ("own", "other"):
         warren.do("PUT", f"vhosts/{vhost}")
-        assert warren.ask("PUT", f"parameters/federation-upstream/{vhost}/u", UPSTREAM).warnings
+        warren.do("PUT", f"parameters/federation-upstream/{vhost}/u", UPSTREAM)
     warren.do("PUT", "permissions/own/policymaker", {"configure": "", "write": "", "read": ""})
     maker = Management(warren.port, "policymaker:p")
     assert [row["vhost"] for row in maker.get("parameters")] == ["own"]

@@ -15,7 +15,7 @@
 #include "broker/auth/password.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/policy/federation_settings.h"
-#include "broker/federation/upstream.h"
+#include "broker/federation/links.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/global_parameters.h"
 #include "broker/protocols/http/admin/limits.h"
@@ -104,9 +104,14 @@ class Entry {
 
   void global_parameter() {
     if (!is_named("global parameter")) return;
-    const bool exists =
-        text("name") == cluster_name_parameter && text("value") == catalog_.cluster_name();
-    if (!exists && can_store_parameters()) add(put_global_parameter);
+    const bool is_name = text("name") == cluster_name_parameter;
+    if (is_name && text("value") == catalog_.cluster_name()) return;
+    if (is_name && pauses_links(catalog_, requester_) && runs_exchange_links())
+      out_.warning =
+          "ignored: under another name, this cluster's federation links would use other upstream "
+          "queues. To rename it anyway, run 'warrenctl set_cluster_name'";
+    else if (can_store_parameters())
+      add(put_global_parameter);
   }
 
   void parameter() {
@@ -201,6 +206,12 @@ class Entry {
     return is_mirroring_key(setting) ||
            (setting.starts_with("federation-") && !(catalog::is_federation_setting(setting) &&
                                                     catalog_.allows(catalog::federation_level)));
+  }
+
+  bool runs_exchange_links() const {
+    return std::ranges::any_of(federation::links_of(catalog_), [](const auto& link) {
+      return link.second.kind == federation::LinkKind::exchange && !link.second.upstream.paused;
+    });
   }
 
   // Pauses a new or changed upstream. Returns false for one that is stored already, whose links
