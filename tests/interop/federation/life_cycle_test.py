@@ -159,7 +159,8 @@ def test_the_policy_keys_are_validated_and_listed(down: Site) -> None:
     for kind, definition in (("policies", one | {"federation-upstream-set": "all"}),
                              ("policies", {"federation-upstream-pattern": "("}),
                              ("policies", {"federation-upstream": 1}), ("operator-policies", one)):
-        answer = down.api.ask("PUT", down.path(kind, "p"), {"pattern": "", "definition": definition})
+        answer = down.api.ask("PUT", down.path(kind, "p"),
+                              {"pattern": "", "definition": definition})
         assert answer.status == 400 and "federation-upstream" in answer.body["reason"]
     down.set_policy("p", "^jobs", federation_upstream="far", max_length=5)
     down.api.do("PUT", down.path("operator-policies", "o"),
