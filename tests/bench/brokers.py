@@ -98,13 +98,15 @@ class RabbitNode(rabbitmq42.RabbitMQ):
 
 
 @contextlib.contextmanager
-def rabbit(port: int, tls: bool = False, plugins: bool = False) -> Iterator[Nodes]:
+def rabbit(port: int, tls: bool = False, plugins: bool = False,
+           extra_plugins: tuple[str, ...] = ()) -> Iterator[Nodes]:
     ports = [port + 10, port + 20, port + 30]
     nodes = [RabbitNode(one, ports) for one in ports]
     addresses = [node.enable_tls() for node in nodes] if tls else uris(ports)
     plugin_ports = [node.enable_plugins() if plugins else {} for node in nodes]
     try:
         for node in nodes:
+            node.plugins += extra_plugins
             node.start()
         wait_until(lambda: len(api.call(ports[0], "GET", "nodes")[1]) == len(ports),
                    what="RabbitMQ's nodes to be one cluster")

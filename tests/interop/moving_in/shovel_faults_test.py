@@ -143,14 +143,16 @@ def test_a_full_queue_is_probed_with_one_message(here: Place) -> None:
 
 
 def test_retries_that_duplicate_messages_are_reported(here: Place, node: Node) -> None:
+    """A user who may not publish to the default exchange cannot retry to single queues either."""
     fill(here)
+    here.api.do("PUT", f"permissions/{here.vhost}/app", EVERYTHING | {"write": "fanout"})
     here.api.do("PUT", f"policies/{here.vhost}/full", {
         "pattern": "^to", "definition": {"max-length": 99, "overflow": "reject-publish"}})
     with here.channel() as channel:
         for queue in ("to", "healthy"):
             channel.queue_declare(queue, durable=True, arguments={"x-queue-type": "classic"})
             channel.queue_bind(queue, "amq.fanout")
-    put(here, dest_exchange="amq.fanout")
+    put(here, dest_uri=here.uri.replace("guest:guest", "app:app"), dest_exchange="amq.fanout")
     assert "duplicates" in wait_until(lambda: row(here, "running").get("reason"), what="the stall")
     wait_until(lambda: here.count("healthy") >= 102, what="two retries")
     assert node.log.read_text().count(f"'{here.vhost}' is backing off") == 1

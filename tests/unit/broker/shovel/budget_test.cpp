@@ -118,5 +118,19 @@ TEST(Budget, AnEngineIsBackloggedFromALargeMessageUntilItHoldsNothing) {
   EXPECT_EQ(budget->backlogged, 1u);
 }
 
+TEST(Budget, BacklogsOnOneConnectionCountOnce) {
+  const auto budget = std::make_shared<Budget>(Budget{1u << 20});
+  const auto backlogs = std::make_shared<std::uint64_t>(0);
+  std::vector<Charge> charges;
+  for (int engine = 0; engine < 2; ++engine) {
+    const auto allowance = std::make_shared<Allowance>(budget);
+    allowance->share_buffers(backlogs);
+    charges.push_back(std::move(allowance->admit(0, 2 * Allowance::own_bytes)->charge));
+  }
+  for (; !charges.empty(); charges.pop_back())
+    EXPECT_EQ(budget->backlogged, 1u);
+  EXPECT_EQ(budget->backlogged, 0u);
+}
+
 }  // namespace
 }  // namespace warren::shovel

@@ -32,5 +32,20 @@ TEST(Window, ARangeDoesNotConfirmEarlierMessages) {
   EXPECT_EQ(window.accepted_out_of_order(), (std::vector<std::uint64_t>{2, 3}));
 }
 
+TEST(Window, ANackWithoutATokenKeepsTheEarlierOne) {
+  Window window;
+  window.add({.tag = 1}, 1);
+  const auto token = std::make_shared<const std::string>("token");
+  window.confirm(1, false, false, 0, token);
+  for (std::uint64_t sequence = 2; sequence <= 3; ++sequence) {
+    window.republish([&](const Message& message) {
+      EXPECT_EQ(message.retry_token, token);
+      return sequence;
+    });
+    EXPECT_EQ(window.unconfirmed(), 1u);
+    window.confirm(sequence, false, false);
+  }
+}
+
 }  // namespace
 }  // namespace warren::shovel

@@ -1,0 +1,158 @@
+"""Shovels and links whose destination has a full queue, and links that share their connections."""
+
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+from federation import Site
+from warren_cluster import Cluster, wait_until
+
+BODIES = [b"%02d" % number for number in range(20)]
+ROOM = 15
+
+
+def limit(site: Site, queue: str, length: int = ROOM) -> None:
+    site.set_policy(queue, f"^{queue}$", "queues", max_length=length, overflow="reject-publish")
+
+
+def bind_all(site: Site, *queues: str, exchange: str = "x") -> None:
+    for queue in queues:
+        site.bound_queue(queue, exchange, "", "fanout")
+
+
+def start_shovel(site: Site, bodies: list[bytes], uri: str = "") -> None:
+    """Moves the bodies to the exchange `x` of the same site."""
+    site.channel.queue_declare("from", durable=True)
+    site.publish("", "from", *bodies)
+    local = f"amqp:///{site.vhost}"
+    site.api.do("PUT", site.path("parameters/shovel", "s"), {"value": {
+        "src-uri": local, "src-queue": "from", "dest-uri": uri or local, "dest-exchange": "x"}})
+
+
+def shovel_row(site: Site) -> dict[str, Any]:
+    return next(iter(site.api.get(site.path("shovels"))), {})
+
+
+def assert_exactly(site: Site, queue: str, bodies: list[bytes]) -> None:
+    """Call it after the queue that was full has got its last message."""
+    assert [one.body for one in site.receive(queue, len(bodies))] == bodies
+    assert site.depth(queue) == 0, f"'{queue}' has duplicates"
+
+
+def connection_names(site: Site) -> set[str]:
+    return {row["name"] for row in site.api.get(site.path("vhosts") + "/connections")
+            if "Federation link" in row.get("client_properties", {}).get("connection_name", "")}
+
+
+@pytest.mark.parametrize("is_remote", [False, True])
+def test_a_shovel_retries_only_to_the_queues_that_refused(down: Site, is_remote: bool) -> None:
+    limit(down, "full")
+    limit(down, "fuller", ROOM - 3)
+    others = [f"other-{number}" for number in range(4)]
+    bind_all(down, "full", "fuller", *others)
+    down.channel.queue_declare("stream", durable=True, arguments={"x-queue-type": "stream"})
+    down.channel.queue_bind("stream", "x")
+    down.api.do("PUT", "users/shoveller", {"password": "secret", "tags": ""})
+    down.api.do("PUT", down.path("permissions", "shoveller"),
+                dict.fromkeys(("configure", "write", "read"), ".*"))
+    start_shovel(down, BODIES, down.uri.replace("guest:guest", "shoveller:secret") * is_remote)
+    reason = wait_until(lambda: shovel_row(down).get("reason"), what="the stall")
+    assert "full" in reason and "duplicates" not in reason
+    down.delete_policy("fuller")
+    wait_until(lambda: down.depth("fuller") > ROOM, what="a retry that only one queue refuses")
+    down.delete_policy("full")
+    for queue in ("full", "fuller"):
+        wait_until(lambda: down.depth(queue) >= len(BODIES), what=f"all messages in {queue}")
+    for queue in ("full", "fuller", *others):
+        assert_exactly(down, queue, BODIES)
+    wait_until(lambda: down.depth("stream") >= len(BODIES), what="the stream's length")
+    assert down.depth("stream") == len(BODIES)
+
+
+@pytest.mark.parametrize("change", ["delete", "unbind"])
+def test_a_full_queue_that_leaves_the_route_ends_the_stall(down: Site, change: str) -> None:
+    limit(down, "full")
+    bind_all(down, "full", "other")
+    start_shovel(down, BODIES)
+    wait_until(lambda: shovel_row(down).get("reason"), what="the stall")
+    if change == "delete":
+        down.channel.queue_delete("full")
+    else:
+        down.channel.queue_unbind("full", "x", "")
+    down.publish("", "from", b"last")
+    assert_exactly(down, "other", [*BODIES, b"last"])
+
+
+def test_a_random_exchange_behind_the_destination_loses_and_duplicates_nothing(down: Site) -> None:
+    limit(down, "full", 0)
+    bind_all(down, "other")
+    for queue in ("full", "open"):
+        down.bound_queue(queue, "random", "", "x-random")
+    down.channel.exchange_bind("random", "x")
+    bodies = BODIES[:3]
+    start_shovel(down, bodies)
+    wait_until(lambda: shovel_row(down).get("reason") or down.depth("open") == len(bodies),
+               what="the stall")
+    down.channel.queue_unbind("full", "random", "")
+    assert sorted(one.body for one in down.receive("open", len(bodies))) == bodies
+    assert down.depth("open") == 0
+    assert_exactly(down, "other", bodies)
+
+
+def test_a_large_message_reaches_many_queues_of_one_group_once(remote: Site) -> None:
+    """More queues than one command can tell apart, and a body that travels in parts."""
+    queues = [f"q{number}" for number in range(130)]
+    limit(remote, queues[0], 0)
+    bind_all(remote, *queues)
+    body = bytes(range(256)) * 5000
+    start_shovel(remote, [body])
+    wait_until(lambda: shovel_row(remote).get("reason"), what="the stall")
+    remote.delete_policy(queues[0])
+    assert_exactly(remote, queues[0], [body])
+    assert_exactly(remote, queues[-1], [body])
+    assert {remote.depth(queue) for queue in queues[1:-1]} == {1}
+
+
+def test_a_link_retries_only_to_the_full_queue_and_delays_no_other(up: Site, down: Site) -> None:
+    limit(down, "full")
+    bind_all(down, "full", "other")
+    bind_all(down, "healthy", exchange="y")
+    down.set_upstream("up", up)
+    down.set_policy("federate", "^[xy]$", "exchanges")
+    for exchange in "xy":
+        up.wait_for_binding(exchange, "")
+    up.publish("x", "", *BODIES)
+    wait_until(lambda: down.depth("other") >= len(BODIES) or
+               any("full" in str(row) for row in down.links()), what="the stall")
+    up.publish("y", "", *BODIES)
+    assert_exactly(down, "healthy", BODIES)
+    assert down.depth("full") == ROOM
+    down.delete_policy("full")
+    assert_exactly(down, "full", BODIES)
+    assert_exactly(down, "other", BODIES)
+
+
+def test_a_failing_link_keeps_the_shared_connections_and_none_leaks(
+        other_cluster: Cluster, new_site: Callable[..., Site]) -> None:
+    up, down = new_site(other_cluster.port(1)), new_site(other_cluster.port(1))
+    exchanges = [f"x{number}" for number in range(5)]
+    for exchange in exchanges:
+        bind_all(down, "all", exchange=exchange)
+    down.channel.exchange_declare("x-refused", "fanout", durable=True)
+    up.api.do("PUT", "users/linker", {"password": "secret", "tags": ""})
+    up.api.do("PUT", up.path("permissions", "linker"),
+              dict.fromkeys(("configure", "write", "read"), r"x\d"))
+    down.set_upstream("up", up.uri.replace("guest:guest", "linker:secret"))
+    down.set_policy("federate", "^x", "exchanges")
+    down.wait_for_links(len(exchanges))
+    assert "ACCESS_REFUSED" in down.wait_for_links(1, "error")[0]["error"]
+    shared = wait_until(lambda: len(names := connection_names(up)) == 1 and names,
+                        what="one upstream connection")
+    for exchange in exchanges:
+        up.wait_for_binding(exchange, "")
+        up.publish(exchange, "", b"message")
+    assert_exactly(down, "all", [b"message"] * len(exchanges))
+    assert shared <= connection_names(up) and len(connection_names(down)) == 1
+    down.delete_policy("federate")
+    wait_until(lambda: not connection_names(up) and not connection_names(down),
+               what="the links' connections to close")
