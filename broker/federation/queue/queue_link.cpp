@@ -1,0 +1,181 @@
+// QueueLink: moves messages from an upstream queue to a federated queue while that queue's
+// consumers wait for them. It creates nothing that must be deleted later. One thread.
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "broker/amqp10_codec/sections.h"
+#include "broker/amqp_codec/property_overlay.h"
+#include "broker/amqp_codec/table.h"
+#include "broker/federation/engine_terms.h"
+#include "broker/federation/link.h"
+#include "broker/federation/link_runner.h"
+#include "broker/federation/queue/demand_tracker.h"
+#include "broker/federation/queue/visit_headers.h"
+#include "broker/shovel/transfer_engine.h"
+
+namespace warren::federation {
+
+namespace {
+
+class QueueTransfer {
+ public:
+  QueueTransfer(LinkSpec spec, LinkContext context)
+      : runner_(std::move(spec), std::move(context)),
+        engine_(runner_.context().executor, runner_.context().budget, runner_.context().pool) {
+    engine_.ask_for_native_frames();
+  }
+
+  static boost::asio::awaitable<void> run(std::shared_ptr<QueueTransfer> self) {
+    if (self->runner_.is_stopping()) co_return;
+    self->demand_ =
+        std::make_shared<DemandTracker>(self->runner_.spec(), self->runner_.context(),
+                                        [&event = self->engine_.event()] { event.notify(); });
+    self->demand_->start();
+    co_await self->runner_.run(std::bind_front(&QueueTransfer::attempt, self.get()));
+  }
+
+  void stop() {
+    runner_.stop();
+    engine_.abort();
+  }
+  LinkStatus status() const { return runner_.status(); }
+
+ private:
+  // What the downstream has done with the latest messages.
+  enum class Intake : std::uint8_t { accepts, refuses, failed };
+
+  boost::asio::awaitable<shovel::Outcome<>> attempt(Route route) {
+    shovel::Outcome<> done =
+        co_await engine_.open(route.upstream, route.downstream, runner_.connection_name());
+    if (done) done = co_await declare_upstream();
+    if (done) {
+      intake_ = Intake::accepts;
+      done = shovel::without_value(co_await engine_.transfer(request_for(route)));
+    }
+    co_await engine_.disconnect();
+    if (!done) co_return std::unexpected(to_link_error(done.error()));
+    co_return done;
+  }
+
+  // An existing queue is used whatever its arguments are.
+  boost::asio::awaitable<shovel::Outcome<>> declare_upstream() {
+    const LinkSpec& spec = runner_.spec();
+    const auto found = co_await shovel::inspect_queue(engine_.source(), spec.source);
+    if (!found) co_return shovel::fault("the upstream's queue: {}", found.error());
+    if (found->refusal == 0) {
+      runner_.set_backlog(found->messages);
+      co_return shovel::Outcome<>();
+    }
+    if (found->refusal != 404) co_return shovel::fault("the upstream's queue: {}", found->reason);
+    const Declaration& like = spec.declaration;
+    const auto created = co_await engine_.source().call<amqp::QueueDeclareOk>(amqp::QueueDeclare{
+        .queue = spec.source,
+        .durable = like.durable,
+        .auto_delete = like.auto_delete,
+        .arguments =
+            amqp::decode_table_fields(like.arguments_octets).value_or(amqp::FieldTable())});
+    if (!created)
+      co_return shovel::fault("the upstream's queue is missing, and cannot be declared: {}",
+                              created.error());
+    runner_.set_backlog(created->message_count);
+    co_return shovel::Outcome<>();
+  }
+
+  shovel::TransferRequest request_for(const Route& route) {
+    const LinkSpec& spec = runner_.spec();
+    shovel::TransferRequest request{.queue = spec.source,
+                                    .arguments = {{"x-priority", std::int64_t{-1}}},
+                                    .consumer_tag = spec.upstream.consumer_tag,
+                                    .window = spec.upstream.prefetch,
+                                    .ack_mode = to_engine_mode(spec.upstream.ack_mode),
+                                    .mandatory = true};
+    request.has_demand = [this] {
+      update_status();
+      return demand_->wants_messages();
+    };
+    request.forwards = [this, headers = VisitHeaders(route.shown_uri, spec.source,
+                                                     engine_.destination().properties_limit())](
+                           shovel::Message& message) mutable {
+      readdress(message, headers);
+      return true;
+    };
+    request.on_transferred = std::bind_front(&LinkRunner::count_transferred, &runner_);
+    request.on_backlog = std::bind_front(&LinkRunner::set_backlog, &runner_);
+    request.on_full = [this](bool is_full) {
+      intake_ = is_full ? Intake::refuses : Intake::accepts;
+      update_status();
+    };
+    request.reconnect = std::bind_front(&QueueTransfer::reconnect, this, route.downstream);
+    return request;
+  }
+
+  void readdress(shovel::Message& message, VisitHeaders& headers) const {
+    const LinkSpec& spec = runner_.spec();
+    if (!spec.upstream.trust_user_id) {
+      amqp::erase_user_id(message.properties);
+      if (!message.native.empty()) amqp10::erase_user_id(message.native);
+    }
+    headers.apply(message.properties, {message.exchange, message.routing_key, message.redelivered});
+    message.exchange.clear();
+    message.routing_key = spec.name;
+  }
+
+  // The engine keeps the messages meanwhile, so the upstream does not redeliver them.
+  boost::asio::awaitable<shovel::Outcome<>> reconnect(amqp_client::Uri downstream,
+                                                      std::string reason) {
+    intake_ = Intake::failed;
+    runner_.set_error(to_link_error(std::move(reason)));
+    const auto until = shovel::Clock::now() + runner_.spec().upstream.reconnect_delay;
+    while (!engine_.is_stopping() && shovel::Clock::now() < until)
+      co_await engine_.event().wait(until);
+    co_return co_await engine_.reopen_destination(std::move(downstream), runner_.connection_name());
+  }
+
+  // A link that has failed stays so until it has the consumer that it needs, because the upstream
+  // may refuse only that.
+  void update_status() {
+    if (intake_ == Intake::failed) return;
+    if (intake_ == Intake::refuses)
+      runner_.set_blocked("the federated queue refuses messages: it may be full");
+    else if (engine_.destination_end().is_blocked())
+      runner_.set_blocked("this cluster has a resource alarm, which blocks publishers");
+    else if (const std::string& problem = engine_.source_end().inbox().problem; !problem.empty())
+      runner_.set_blocked(problem);
+    else if (!demand_->problem().empty())
+      runner_.set_blocked(demand_->problem());
+    else if (engine_.is_consuming() || !demand_->wants_messages())
+      runner_.set_running();
+  }
+
+  LinkRunner runner_;
+  shovel::TransferEngine engine_;
+  std::shared_ptr<DemandTracker> demand_;
+  Intake intake_ = Intake::accepts;
+};
+
+// The transfer lives until its coroutine has noticed the stop.
+class QueueLink final : public Link {
+ public:
+  explicit QueueLink(std::shared_ptr<QueueTransfer> transfer) : transfer_(std::move(transfer)) {}
+  ~QueueLink() override { transfer_->stop(); }
+  QueueLink(const QueueLink&) = delete;
+  QueueLink& operator=(const QueueLink&) = delete;
+
+  boost::asio::awaitable<void> run() override { return QueueTransfer::run(transfer_); }
+  LinkStatus status() const override { return transfer_->status(); }
+
+ private:
+  const std::shared_ptr<QueueTransfer> transfer_;
+};
+
+}  // namespace
+
+std::unique_ptr<Link> make_queue_link(LinkSpec spec, LinkContext context) {
+  return std::make_unique<QueueLink>(
+      std::make_shared<QueueTransfer>(std::move(spec), std::move(context)));
+}
+
+}  // namespace warren::federation
