@@ -65,7 +65,7 @@ void Dispatcher::end_term() {
 }
 
 void Dispatcher::on_applied(const Effects& effects, BootTime now) {
-  if (!leading()) return;
+  if (!context_.term.number()) return;
   context_.term.set_now(now);
   DispatchQueues& queues = context_.queues;
   for (QueueId id : effects.arrived)

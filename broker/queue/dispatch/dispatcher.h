@@ -55,7 +55,6 @@ class Dispatcher {
   // This node leads, and its no-op is applied. `stamp` is the replicated time at `now`.
   void begin_term(Term term, BootTime now, Stamp stamp);
   void end_term();
-  bool leading() const { return bool(context_.term.number()); }
 
   // Call it after applying entries to the machine, before anything else.
   void on_applied(const Effects& effects, BootTime now);

@@ -186,7 +186,7 @@ TEST_F(DispatcherTest, EndingATermDropsEverything) {
   world.consume(session_a, 1, orders);
   Handout handout = world.run().handouts.at(0);
   world.dispatcher.end_term();
-  EXPECT_FALSE(world.dispatcher.leading());
+  EXPECT_FALSE(bool(world.dispatcher.context().term.number()));
   EXPECT_FALSE(world.dispatcher.has_work());
   EXPECT_FALSE(world.dispatcher.resolve_settle(session_a, orders, handout.held, SettleKind::ack));
   world.publish(orders);
