@@ -41,11 +41,14 @@ class QueueTransfer {
     runner_.stop();
     engine_.abort();
   }
-  LinkStatus status() const { return runner_.status(); }
+  LinkStatus status() {
+    update_status();
+    return runner_.status();
+  }
 
  private:
-  // What the downstream has done with the latest messages.
-  enum class Intake : std::uint8_t { accepts, refuses, failed };
+  // It is closed while there is no transfer, or the transfer has lost its downstream.
+  enum class Intake : std::uint8_t { closed, accepts, refuses };
 
   boost::asio::awaitable<shovel::Outcome<>> attempt(Route route) {
     shovel::Outcome<> done =
@@ -54,6 +57,7 @@ class QueueTransfer {
     if (done) {
       intake_ = Intake::accepts;
       done = shovel::without_value(co_await engine_.transfer(request_for(route)));
+      intake_ = Intake::closed;
     }
     co_await engine_.disconnect();
     if (!done) co_return std::unexpected(to_link_error(done.error()));
@@ -126,7 +130,7 @@ class QueueTransfer {
   // The engine keeps the messages meanwhile, so the upstream does not redeliver them.
   boost::asio::awaitable<shovel::Outcome<>> reconnect(amqp_client::Uri downstream,
                                                       std::string reason) {
-    intake_ = Intake::failed;
+    intake_ = Intake::closed;
     runner_.set_error(to_link_error(std::move(reason)));
     const auto until = shovel::Clock::now() + runner_.spec().upstream.reconnect_delay;
     while (!engine_.is_stopping() && shovel::Clock::now() < until)
@@ -137,7 +141,7 @@ class QueueTransfer {
   // A link that has failed stays so until it has the consumer that it needs, because the upstream
   // may refuse only that.
   void update_status() {
-    if (intake_ == Intake::failed) return;
+    if (intake_ == Intake::closed) return;
     if (intake_ == Intake::refuses)
       runner_.set_blocked("the federated queue refuses messages: it may be full");
     else if (engine_.destination_end().is_blocked())
@@ -153,7 +157,7 @@ class QueueTransfer {
   LinkRunner runner_;
   shovel::TransferEngine engine_;
   std::shared_ptr<DemandTracker> demand_;
-  Intake intake_ = Intake::accepts;
+  Intake intake_ = Intake::closed;
 };
 
 // The transfer lives until its coroutine has noticed the stop.
