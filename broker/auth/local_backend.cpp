@@ -46,12 +46,31 @@ std::string best_administrator(const catalog::Snapshot& catalog, std::string_vie
   return best;
 }
 
+// Listings show this name for the connections of links.
+constexpr char link_user[] = "warren-federation";
+
+class OneVhostAuthorizer final : public Authorizer {
+ public:
+  explicit OneVhostAuthorizer(std::string vhost) : vhost_(std::move(vhost)) {}
+
+  std::optional<bool> check_now(const AccessRequest& request) override {
+    return request.vhost == vhost_;
+  }
+  void check(const AccessRequest& request, std::function<void(Decision)> done) override {
+    done(decision_of(request.vhost == vhost_));
+  }
+
+ private:
+  const std::string vhost_;
+};
+
 }  // namespace
 
 LocalBackend::LocalBackend(CatalogSource catalog)
     : catalog_(std::move(catalog)),
       socket_password_(random_password()),
-      shovel_password_(random_password()) {}
+      shovel_password_(random_password()),
+      link_password_(random_password()) {}
 
 Credentials LocalBackend::socket_credentials(std::string_view vhost) const {
   const auto catalog = catalog_();
@@ -66,10 +85,19 @@ std::optional<Credentials> LocalBackend::shovel_credentials(std::string user,
   return Credentials{std::move(user), shovel_password_};
 }
 
+// The vhost takes the place of the user name.
+Credentials LocalBackend::link_credentials(std::string vhost) const {
+  return {std::move(vhost), link_password_};
+}
+
 void LocalBackend::authenticate(const Credentials& credentials, const net::ConnectionInfo&,
                                 LoginCallback done) {
   if (is_same_secret(credentials.password, socket_password_))
     return done(Identity{credentials.user, {"administrator"}});
+  // A link removes each user_id itself, unless its upstream has `trust-user-id`.
+  if (is_same_secret(credentials.password, link_password_))
+    return done(Identity{
+        link_user, {"impersonator"}, std::make_shared<OneVhostAuthorizer>(credentials.user)});
   if (!is_same_secret(credentials.password, shovel_password_))
     return done(fail(ReplyCode::access_refused, ""));
   Result<Identity> identity = find_identity(catalog_().get(), credentials.user);

@@ -1,6 +1,6 @@
 // LocalBackend: logs in the node's own clients, which have no user's password: requests on the
-// local socket, and shovels. It gives them random passwords that only this process knows.
-// Any thread.
+// local socket, shovels and federation links. It gives them random passwords that only this process
+// knows. Any thread.
 #pragma once
 
 #include <optional>
@@ -21,13 +21,16 @@ class LocalBackend final : public Backend {
   // For a shovel that acts as `user`, or as an administrator if that is empty. Returns nothing if
   // the catalog has no administrator then.
   std::optional<Credentials> shovel_credentials(std::string user, std::string_view vhost) const;
+  // For a federation link. It needs no user in the catalog, and may do anything in `vhost`, but
+  // nothing elsewhere.
+  Credentials link_credentials(std::string vhost) const;
 
   void authenticate(const Credentials& credentials, const net::ConnectionInfo& connection,
                     LoginCallback done) override;
 
  private:
   const CatalogSource catalog_;
-  const std::string socket_password_, shovel_password_;
+  const std::string socket_password_, shovel_password_, link_password_;
 };
 
 }  // namespace warren::auth

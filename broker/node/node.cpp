@@ -21,11 +21,11 @@
 #include "broker/node/events/system_exchanges.h"
 #include "broker/node/graceful_shutdown.h"
 #include "broker/node/http_context.h"
+#include "broker/node/jobs/node_jobs.h"
 #include "broker/node/lifecycle.h"
 #include "broker/node/node_config.h"
 #include "broker/node/node_definitions.h"
 #include "broker/node/node_metrics.h"
-#include "broker/node/node_shovels.h"
 #include "broker/node/plugins/front_ends.h"
 #include "broker/node/plugins/protocol_plugins.h"
 #include "broker/node/readiness.h"
@@ -412,9 +412,10 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
     return imported;
   const auto amqp_listener = open_front_end();
   if (!amqp_listener) return std::unexpected(amqp_listener.error());
-  shovels_ = std::make_unique<NodeShovels>(
-      *listings_, NodeShovels::Parts{settings_, status_, *definitions_, *local_backend_,
-                                     *amqp_listener, contexts_->all().front()->memory()});
+  jobs_ = std::make_unique<NodeJobs>(
+      *listings_, NodeJobs::Parts{settings_, status_, *peers_, *definitions_, *local_backend_,
+                                  inspector_->link_board(), *amqp_listener,
+                                  contexts_->all().front()->memory()});
   store_disk_->serving();
   runtime::log_info("node {} serves clients", settings_.node_name);
   tell_service_manager(ServiceState::serving, "serves clients as " + settings_.node_name);
@@ -462,7 +463,7 @@ void Node::stop_serving() {
   if (std::exchange(stopped_serving_, true)) return;
   const bool belongs = lifecycle_ && lifecycle_->next_action() == NextAction::serves;
   const auto deadline = std::chrono::steady_clock::now() + settings_.shutdown_timeout;
-  shovels_.reset();
+  jobs_.reset();
   if (readiness_) readiness_->stop();
   if (readiness_ && belongs) await_leave(*inspector_, health_, settings_.shutdown_timeout / 2);
   // While clients are served: the others lead by the time that these look for another node.

@@ -54,7 +54,7 @@ class Lifecycle;
 class NodeDefinitions;
 class NodeInspector;
 class NodeMetrics;
-class NodeShovels;
+class NodeJobs;
 class ProtocolPlugins;
 class ReadinessWatch;
 class ResourceWatch;
@@ -130,7 +130,7 @@ class Node {
   std::unique_ptr<DiskStallWatch> disk_stall_watch_;
   std::unique_ptr<StorageWatch> storage_watch_;
   std::shared_ptr<ReadinessWatch> readiness_;
-  std::unique_ptr<NodeShovels> shovels_;
+  std::unique_ptr<NodeJobs> jobs_;
 };
 
 }  // namespace warren

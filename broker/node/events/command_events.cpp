@@ -8,13 +8,14 @@
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/changes.h"
 #include "broker/catalog/policy/effective_policy.h"
+#include "broker/jobs/claim.h"
 #include "broker/json/fields.h"
 #include "broker/json/secrets.h"
 #include "broker/protocols/http/admin/policies.h"
 #include "broker/protocols/http/definitions/definition_events.h"
 #include "broker/protocols/http/definitions/definition_json.h"
 #include "broker/protocols/http/messaging/arguments.h"
-#include "broker/shovel/claim.h"
+#include "broker/shovel/claim_names.h"
 #include "broker/shovel/definition.h"
 
 namespace warren {
@@ -132,7 +133,7 @@ std::vector<const catalog::QueueInfo*> queues_under(
 
 std::string shovel_state_in(const catalog::ParameterInfo* claim) {
   if (claim == nullptr) return {};
-  const std::string state = json_util::text_at(shovel::Claim::read(claim->value).status, "state");
+  const std::string state = json_util::text_at(jobs::Claim::read(claim->value).status, "state");
   return state.empty() ? "starting" : state;
 }
 
@@ -145,13 +146,13 @@ void add_shovel_event(EventList& events, const catalog::Change<catalog::Paramete
     events.push_back(
         {{"event", "shovel.worker.removed"}, {"name", changed.name}, {"vhost", changed.vhost}});
   if (change.is == nullptr || changed.component != catalog::internal_component ||
-      !changed.name.starts_with(shovel::Claim::prefix))
+      !changed.name.starts_with(shovel::claim_prefix))
     return;
   const std::string state = shovel_state_in(change.is);
   if (state == shovel_state_in(change.was)) return;
   for (const catalog::ParameterInfo* one : after.parameters().all())
     if (one->component == shovel::component &&
-        shovel::Claim::name_of(one->vhost, one->name) == changed.name)
+        shovel::claim_name(one->vhost, one->name) == changed.name)
       events.push_back({{"event", "shovel.worker.status"},
                         {"name", one->name},
                         {"vhost", one->vhost},

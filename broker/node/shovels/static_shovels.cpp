@@ -4,10 +4,11 @@
 #include <boost/asio/io_context.hpp>
 
 #include "broker/catalog/level_4_features.h"
+#include "broker/jobs/claim.h"
 #include "broker/json/fields.h"
 #include "broker/node/shovels/static_definition.h"
 #include "broker/runtime/spawn.h"
-#include "broker/shovel/claim.h"
+#include "broker/shovel/claim_names.h"
 
 namespace warren {
 
@@ -31,46 +32,46 @@ StaticShovels::StaticShovels(runtime::Reactor& reactor, const config::Settings& 
   // The operator wrote these URIs, so they may name any file.
   local.certificate_directory = "/";
   for (const auto& [name, term] : settings.static_shovels) {
-    running_.push_back({shovel::Claim::static_name_of(node_, name),
+    running_.push_back({shovel::static_claim_name(node_, name),
                         shovel::Shovel(reactor.io().get_executor(), {cluster_name, "", name},
                                        read_static_shovel(name, term).value(), local, budget)});
     runtime::spawn(reactor, running_.back().key, running_.back().shovel.run());
   }
 }
 
-void StaticShovels::report(const catalog::Snapshot& catalog, Incarnation incarnation,
-                           const Write& write) {
+void StaticShovels::report(const catalog::Snapshot& catalog, const jobs::Owner& self,
+                           CatalogWriter& writer) {
   if (!catalog.allows(catalog::static_shovels_level)) return;
-  remove_outdated(catalog, write);
+  remove_outdated(catalog, writer);
   for (Running& running : running_) {
     const auto* noted = catalog.parameters().find({"", catalog::internal_component, running.key});
-    const shovel::Claim before = shovel::Claim::read(noted != nullptr ? noted->value : "");
-    const shovel::Claim now{node_, incarnation.value, false, static_status_of(running.shovel)};
+    const jobs::Claim before = jobs::Claim::read(noted != nullptr ? noted->value : "");
+    const jobs::Claim now{self, false, static_status_of(running.shovel)};
     const bool has_same_state =
-        before.incarnation == now.incarnation &&
+        before.owner == self &&
         json_util::text_at(before.status, "state") == json_util::text_at(now.status, "state");
     if (has_same_state &&
         (before.status == now.status || reactor_.now() < running.reported + static_counters_period))
       continue;
     running.reported = reactor_.now();
-    write(running.key,
-          catalog::PutParameter{"", catalog::internal_component, running.key, now.text()});
+    writer.write(running.key,
+                 catalog::PutParameter{"", catalog::internal_component, running.key, now.text()});
   }
 }
 
-void StaticShovels::remove_outdated(const catalog::Snapshot& catalog, const Write& write) {
+void StaticShovels::remove_outdated(const catalog::Snapshot& catalog, CatalogWriter& writer) {
   if (std::exchange(checked_, catalog.index()) == catalog.index()) return;
   for (const catalog::ParameterInfo* noted : catalog.parameters().all()) {
     if (noted->component != catalog::internal_component ||
-        !noted->name.starts_with(shovel::Claim::static_prefix))
+        !noted->name.starts_with(shovel::static_claim_prefix))
       continue;
-    const std::string node = shovel::Claim::read(noted->value).node;
+    const std::string node = jobs::Claim::read(noted->value).owner.node;
     const bool is_current = node == node_
                                 ? std::ranges::count(running_, noted->name, &Running::key) != 0
                                 : catalog.node(node) != nullptr;
     if (is_current) continue;
     checked_ = {};
-    write(noted->name, catalog::DeleteParameter{"", noted->component, noted->name});
+    writer.erase(noted->name);
   }
 }
 

@@ -1,16 +1,16 @@
 // StaticShovels: runs the shovels of this node's configuration, and records their status in the
 // catalog, so that every node can list them. As in RabbitMQ, each node runs its own. Owned by
-// NodeShovels; lives on its reactor.
+// NodeJobs; lives on its reactor.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "broker/catalog/commands/command.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/config/settings.h"
+#include "broker/jobs/owner.h"
+#include "broker/node/jobs/catalog_writer.h"
 #include "broker/runtime/reactor.h"
 #include "broker/shovel/shovel.h"
 
@@ -18,16 +18,13 @@ namespace warren {
 
 class StaticShovels {
  public:
-  // `key` is the name of the parameter that the command changes.
-  using Write = std::function<void(const std::string& key, catalog::Command command)>;
-
   // Starts the shovels. REQUIRES: check_static_shovels() accepts the settings.
   StaticShovels(runtime::Reactor& reactor, const config::Settings& settings,
                 const std::string& cluster_name, shovel::Shovel::LocalBroker local,
                 const std::shared_ptr<shovel::Budget>& budget);
 
   // Writes each status that has changed, and deletes those of shovels and nodes that are gone.
-  void report(const catalog::Snapshot& catalog, Incarnation incarnation, const Write& write);
+  void report(const catalog::Snapshot& catalog, const jobs::Owner& self, CatalogWriter& writer);
 
  private:
   struct Running {
@@ -36,7 +33,7 @@ class StaticShovels {
     BootTime reported{0};
   };
 
-  void remove_outdated(const catalog::Snapshot& catalog, const Write& write);
+  void remove_outdated(const catalog::Snapshot& catalog, CatalogWriter& writer);
 
   runtime::Reactor& reactor_;
   const std::string node_;

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "broker/catalog/snapshot.h"
+#include "broker/jobs/claim.h"
 #include "broker/json/fields.h"
 #include "broker/json/secrets.h"
 #include "broker/protocols/http/catalog_change.h"
@@ -17,7 +18,7 @@
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/visibility.h"
-#include "broker/shovel/claim.h"
+#include "broker/shovel/claim_names.h"
 #include "broker/shovel/definition.h"
 
 namespace warren::http {
@@ -27,17 +28,17 @@ namespace {
 namespace json = boost::json;
 using boost::asio::awaitable;
 using catalog::ParameterInfo;
-using shovel::Claim;
+using jobs::Claim;
 
 const ParameterInfo* claim_of(const catalog::Snapshot& catalog, const ParameterInfo& parameter) {
   return catalog.parameters().find(
-      {"", catalog::internal_component, Claim::name_of(parameter.vhost, parameter.name)});
+      {"", catalog::internal_component, shovel::claim_name(parameter.vhost, parameter.name)});
 }
 
 json::object shovel_row(const catalog::Snapshot& catalog, const ParameterInfo& parameter) {
   const ParameterInfo* noted = claim_of(catalog, parameter);
   const Claim claim = Claim::read(noted != nullptr ? noted->value : "");
-  json::object row{{"node", claim.node},       {"timestamp", ""},   {"name", parameter.name},
+  json::object row{{"node", claim.owner.node}, {"timestamp", ""},   {"name", parameter.name},
                    {"vhost", parameter.vhost}, {"type", "dynamic"}, {"state", "starting"}};
   if (!claim.restart)
     for (const auto& [name, value] : claim.status)
@@ -49,13 +50,12 @@ json::object shovel_row(const catalog::Snapshot& catalog, const ParameterInfo& p
 void add_static_shovels(const catalog::Snapshot& catalog, json::array& rows) {
   for (const ParameterInfo* noted : catalog.parameters().all()) {
     if (noted->component != catalog::internal_component ||
-        !noted->name.starts_with(Claim::static_prefix))
+        !noted->name.starts_with(shovel::static_claim_prefix))
       continue;
     const Claim claim = Claim::read(noted->value);
-    const catalog::NodeInfo* node = catalog.node(claim.node);
-    if (node == nullptr || node->away() || node->incarnation.value != claim.incarnation) continue;
-    json::object row{{"node", claim.node},
-                     {"name", std::string(Claim::static_shovel_in(noted->name))},
+    if (!is_alive(catalog, claim.owner)) continue;
+    json::object row{{"node", claim.owner.node},
+                     {"name", std::string(shovel::static_shovel_in(noted->name))},
                      {"type", "static"}};
     for (const auto& [name, value] : claim.status)
       row[name] = value;

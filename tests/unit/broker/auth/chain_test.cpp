@@ -100,8 +100,19 @@ TEST_F(AuthChain, AShovelHasItsUsersTags) {
   EXPECT_EQ(log_in(*local_->shovel_credentials("nobody", "/")), "no user 'nobody'");
 }
 
+TEST_F(AuthChain, ALinkNeedsNoUserAndIsConfinedToItsVhost) {
+  snapshot_ = nullptr;
+  EXPECT_EQ(log_in(local_->link_credentials("other")), "warren-federation: impersonator");
+  std::shared_ptr<Authorizer> authorizer;
+  local_->authenticate(local_->link_credentials("other"), {},
+                       [&](Result<Identity> identity) { authorizer = identity->authorizer; });
+  EXPECT_EQ(authorizer->check_now({"other", Resource::exchange, Access::write, "x"}), true);
+  EXPECT_EQ(authorizer->check_now({"/"}), false);
+}
+
 TEST_F(AuthChain, AnotherProcessHasOtherLocalPasswords) {
   const LocalBackend other(source_);
+  EXPECT_EQ(log_in(other.link_credentials("guest")), "wrong password of user 'guest'");
   EXPECT_EQ(log_in(other.socket_credentials("/")), "wrong password of user 'guest'");
   EXPECT_EQ(log_in(*other.shovel_credentials("", "/")), "wrong password of user 'guest'");
 }
