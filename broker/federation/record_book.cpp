@@ -29,7 +29,8 @@ RecordFate RecordBook::fate_of(const LinkRecord& record, const Links& links,
                                const std::string& cluster_name) const {
   bool is_uncertain = false;
   if (const auto own = links.find(record.link_key); own != links.end()) {
-    if (!own->second.upstream.error.empty()) return RecordFate::keep;
+    if (const Upstream& upstream = own->second.upstream; !upstream.error.empty())
+      return upstream.keeps_resources ? RecordFate::forget : RecordFate::keep;
     const LinkRecord current = record_for(own->second, cluster_name);
     if (current.name() == record.name())
       return current == record ? RecordFate::keep : RecordFate::refresh;

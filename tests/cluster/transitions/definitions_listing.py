@@ -23,6 +23,8 @@ LISTINGS = {
 }
 # Each cluster has its own.
 IDENTITY = ("internal_cluster_id", "cluster_name", "cluster_tags")
+# What a federation link declares has the cluster's name, and changes when the link reconnects.
+LINK_PREFIX = "federation: "
 
 
 def in_order(value: Any) -> Any:
@@ -35,6 +37,7 @@ def list_definitions(broker: Broker) -> Iterator[tuple[str, Any]]:
     for listing, (keys, fields) in LISTINGS.items():
         for row in map(in_order, broker.api.get(listing)):
             is_implied = listing == "bindings" and not row["source"]
-            if not is_implied and row.get("name") not in IDENTITY:
+            is_of_link = str(row.get("name") or row.get("destination")).startswith(LINK_PREFIX)
+            if not is_implied and not is_of_link and row.get("name") not in IDENTITY:
                 yield (f"{listing}: " + ", ".join(str(row[key]) for key in keys.split()),
                        {field: row.get(field) for field in fields.split()})

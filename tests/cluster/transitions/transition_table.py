@@ -76,6 +76,15 @@ def upgrade(state: State, nodes: list[Node], _: BrokerPool) -> Broker:
     return Broker(nodes[0].port)
 
 
+def resume_links(target: Broker) -> Broker:
+    """Restored and imported links must be paused."""
+    for upstream in target.api.get("parameters/federation-upstream"):
+        assert upstream["value"].pop("paused") is True
+        path = api_path("parameters", "federation-upstream", upstream["vhost"], upstream["name"])
+        target.api.do("PUT", path, {"value": upstream["value"]})
+    return target
+
+
 def back_up_and_restore(state: State, _: list[Node], pool: BrokerPool) -> Broker:
     """The tests build only the released server. Its warrenctl is used if it is named."""
     program = state.product == RELEASED and os.environ.get("WARREN_TEST_RELEASED_CTL") or CTL
@@ -86,7 +95,7 @@ def back_up_and_restore(state: State, _: list[Node], pool: BrokerPool) -> Broker
     target.ctl("restore", folder)
     for shovel in target.api.get("parameters/shovel"):
         target.ctl("resume_shovel", "-p", shovel["vhost"], shovel["name"])
-    return target
+    return resume_links(target)
 
 
 def prepared_target(pool: BrokerPool) -> Broker:
@@ -100,7 +109,7 @@ def export_and_import(state: State, _: list[Node], pool: BrokerPool) -> Broker:
     state.broker.ctl("export_definitions", file)
     target = prepared_target(pool)
     target.ctl("import_definitions", file)
-    return target
+    return resume_links(target)
 
 
 def move(state: State, _: list[Node], pool: BrokerPool) -> Broker:
