@@ -1,6 +1,6 @@
 # Measurements: they print figures and judge nothing. Run by `tests/run bench` alone, on cores that
 # nobody else uses.
-foreach(measure stream_replay long_streams delayed order_keys space connections curves)
+foreach(measure stream_replay long_streams delayed order_keys space connections curves many_links)
   add_test(NAME bench_${measure} CONFIGURATIONS Bench
     COMMAND ${WARREN_VENV}/bin/python ${CMAKE_CURRENT_SOURCE_DIR}/${measure}.py)
   set_tests_properties(bench_${measure} PROPERTIES LABELS bench TIMEOUT 1200 RUN_SERIAL ON

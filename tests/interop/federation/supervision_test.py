@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 import timing
+from backup_pause import backup_pause
 from federation import Row, Site
 from warren_cluster import Cluster, wait_until
 
@@ -161,6 +162,18 @@ def test_pauses_and_edits_keep_the_backlog(cluster: Cluster, up: Site, down: Sit
     await_bodies(down, {b"waits"})
     down.delete_policy("federate")
     await_no_link_resources(up)
+
+
+def test_a_backup_pauses_links(up: Site, down: Site) -> None:
+    federate(down, up)
+    down.wait_for_links()
+    [queue] = link_queues(up)
+    with backup_pause(down.api):
+        up.publish("x0", "key", b"held")
+        wait_until(lambda: up.depth(queue) == 0, what="the link to receive the message")
+        time.sleep(0.5)
+        assert down.depth("in") == 0
+    await_bodies(down, {b"held"})
 
 
 def test_a_restart_request_reaches_the_owner(cluster: Cluster, up: Site, down: Site) -> None:
