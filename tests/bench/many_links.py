@@ -2,9 +2,9 @@
 
   build/venv/bin/python tests/bench/many_links.py --links 1000
 
-Each link federates one exchange of a single upstream node into one queue. The links are paused while
-their backlogs are published. A node is killed while they catch up. Fails if a node raises its memory
-alarm, or if a confirmed message is missing.
+Each link federates one exchange of a single upstream node into one queue. The links are paused
+while their backlogs are published. A node is killed while they catch up. Fails if a node raises its
+memory alarm, or if a confirmed message is missing.
 """
 
 import argparse

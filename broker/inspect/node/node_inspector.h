@@ -16,7 +16,7 @@
 #include "broker/inspect/node/forecast/limit_forecasts.h"
 #include "broker/inspect/node/health_view.h"
 #include "broker/inspect/node/history/history_recorder.h"
-#include "broker/inspect/node/link_board.h"
+#include "broker/inspect/node/links/link_board.h"
 #include "broker/inspect/node/local_node.h"
 #include "broker/inspect/node/log/log_listings.h"
 #include "broker/inspect/node/queue_index.h"

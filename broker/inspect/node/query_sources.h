@@ -8,7 +8,7 @@
 #include "broker/cluster/membership/node_status.h"
 #include "broker/inspect/ages/age_limits.h"
 #include "broker/inspect/node/health_view.h"
-#include "broker/inspect/node/link_board.h"
+#include "broker/inspect/node/links/link_board.h"
 #include "broker/inspect/node/local_node.h"
 #include "broker/inspect/security_report.h"
 #include "broker/inspect/survey.h"

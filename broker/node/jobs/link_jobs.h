@@ -14,7 +14,7 @@
 #include "broker/config/settings.h"
 #include "broker/federation/link.h"
 #include "broker/federation/links.h"
-#include "broker/inspect/node/link_board.h"
+#include "broker/inspect/node/links/link_board.h"
 #include "broker/node/jobs/link_records.h"
 #include "broker/node/jobs/slot_claims.h"
 

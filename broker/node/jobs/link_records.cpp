@@ -20,12 +20,6 @@ constexpr std::chrono::days cleanup_abandoned_after{7};
 constexpr std::uint64_t max_cleanups_at_once = 128;
 constexpr std::size_t max_record_reviews_per_poll = 256;
 
-// The queue went with its vhost. RabbitMQ and Warren refuse the connection in the same words.
-bool is_upstream_vhost_deleted(std::string_view error) {
-  const std::size_t at = error.find("NOT_ALLOWED - vhost ");
-  return at != error.npos && error.substr(at).contains(" not found");
-}
-
 }  // namespace
 
 void LinkRecords::follow(const catalog::ParameterBook& parameters) {
@@ -132,7 +126,7 @@ void LinkRecords::on_attempt_ended(const federation::LinkRecord& record, const s
   Cleanup& cleanup = cleanups_.at(name);
   const std::string subject = fmt::format("the queue '{}' at upstream '{}' of vhost '{}'",
                                           record.queue, record.upstream_name, record.vhost);
-  if (outcome || is_upstream_vhost_deleted(outcome.error())) {
+  if (outcome) {
     runtime::log_info("{} is deleted, because no federation link uses it", subject);
   } else if (reactor_.now() >= cleanup.began + cleanup_abandoned_after) {
     runtime::log_warning("giving up on deleting {}. If it still exists, delete it there: {}",

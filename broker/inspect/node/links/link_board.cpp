@@ -1,4 +1,4 @@
-#include "broker/inspect/node/link_board.h"
+#include "broker/inspect/node/links/link_board.h"
 
 #include <utility>
 
