@@ -37,7 +37,8 @@ class SlotHolder {
     std::optional<SlotTable> proposal;
   };
 
-  // REQUIRES: this node has its lease, and `table` is not older than that of the previous call.
+  // REQUIRES: `table` is not older than that of the previous call. A node without its lease must
+  // not want jobs.
   Decision decide(const SlotTable& table, const Facts& facts);
 
  private:

@@ -23,10 +23,16 @@ jobs::Slots SlotClaims::decide(const catalog::Snapshot& catalog,
     table_ = jobs::SlotTable::read(text_);
   }
   proposal_.reset();
-  if (!lease || !catalog.allows(catalog::federation_level) || (stored == nullptr && !has_jobs)) {
+  if (!catalog.allows(catalog::federation_level) || (stored == nullptr && !has_jobs)) return {};
+  if (!lease) {
     leads_since_.reset();
+    // A node with a stalled disk has no lease, but is neither silent nor dead.
+    if (table_.member(self_) != nullptr && now >= had_lease_at_ + lease_expired_after_)
+      proposal_ = holder_.decide(table_, {.self = self_, .wants_jobs = false}).proposal;
     return {};
   }
+  self_ = lease->self;
+  had_lease_at_ = now;
   jobs::SlotHolder::Decision decision = holder_.decide(table_, facts(catalog, *lease, now));
   proposal_ = std::move(decision.proposal);
   return decision.running;

@@ -41,6 +41,8 @@ class SlotClaims {
   std::string text_;  // of `table_`, as stored
   jobs::SlotTable table_;
   std::optional<jobs::SlotTable> proposal_;
+  jobs::Owner self_;  // in the last lease
+  BootTime had_lease_at_{0};
   std::optional<BootTime> leads_since_;  // the catalog group
 };
 

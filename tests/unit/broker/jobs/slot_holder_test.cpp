@@ -95,9 +95,9 @@ class SlotCluster {
 
  private:
   void poll(Node& node) {
-    if (!node.is_up || !node.has_lease) return;
+    if (!node.is_up || (!node.has_lease && random_() % 2 == 0)) return;
     const SlotTable& table = tables_[node.seen];
-    SlotHolder::Facts facts{node.owner, node.lease, !node.is_drained};
+    SlotHolder::Facts facts{node.owner, node.lease, node.has_lease && !node.is_drained};
     for (const SlotTable::Member& member : table.members)
       if (std::ranges::none_of(nodes, [&](const Node& one) {
             return one.owner == member.owner && one.is_up && one.has_lease;
