@@ -6,7 +6,7 @@ import subprocess
 from collections.abc import Callable, Iterator
 
 import pytest
-from federation import Row, Site
+from federation import Row, Site, escaped
 from management import Management
 from metrics_page import scrape
 from warren_cluster import CTL, Cluster, wait_until
@@ -84,6 +84,8 @@ def test_links_have_rabbitmqs_fields_and_their_own_figures(cluster: Cluster, up:
                                        "upstream_queue": "jobs.far",
                                        "consumer_tag": "federation-link-london"}).items()
     assert exchange["node"] in cluster.names() and "error" not in exchange
+    local = down.api.get(f"connections/{escaped(exchange['local_connection'])}")
+    assert (local["node"], local["user"]) == (exchange["node"], "warren-federation")
     assert re.fullmatch(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d", exchange["timestamp"])
     assert down.api.get(down.path("federation-links", "state", "down")) == []
     assert [row["id"] for row in listed(cluster, down)] == [exchange["id"], queue["id"]]

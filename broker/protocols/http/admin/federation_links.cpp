@@ -8,9 +8,12 @@
 #include <boost/json/object.hpp>
 #include <cmath>
 #include <ctime>
+#include <iterator>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
@@ -36,7 +39,35 @@ std::string link_timestamp(std::uint64_t wall_ms) {
   return fmt::format("{:%F %T}", fmt::gmtime(static_cast<std::time_t>(wall_ms / 1000)));
 }
 
-json::object link_row(const FederationLink& link) {
+// The names of client connections, by their node, vhost and client-provided name.
+using ConnectionNames = std::multimap<std::array<std::string, 3>, std::string>;
+
+constexpr std::string_view link_connection_prefix = "Federation link (upstream: ";
+
+awaitable<ConnectionNames> link_connections(Context& context, const Request& request) {
+  ConnectionNames names;
+  const std::string columns = request.query_value("columns").value_or("");
+  if (!columns.empty() && !columns.contains("local_connection")) co_return names;
+  const auto connections =
+      co_await collect<inspect::Connection>(context.inspector, request.at("vhost"));
+  for (const inspect::Connection& connection : connections)
+    for (const auto& property : connection.client_properties)
+      if (property.name == "connection_name" && property.value.starts_with(link_connection_prefix))
+        names.insert({{connection.node, connection.vhost, property.value}, connection.name});
+  co_return names;
+}
+
+// Links share their connections, and do not know the names under which the node lists them. So the
+// name is given only if one connection fits.
+const std::string* local_connection_of(const FederationLink& link, const ConnectionNames& names) {
+  if (link.status != "running" && link.status != "blocked") return nullptr;
+  const auto [first, last] = names.equal_range(
+      {link.node, link.vhost,
+       fmt::format("{}{}, policy: {})", link_connection_prefix, link.upstream, link.policy)});
+  return std::distance(first, last) == 1 ? &first->second : nullptr;
+}
+
+json::object link_row(const FederationLink& link, const ConnectionNames& connections) {
   json::object row{{"node", link.node},
                    {"vhost", link.vhost},
                    {"type", link.type},
@@ -53,6 +84,7 @@ json::object link_row(const FederationLink& link) {
                    {"messages", link.messages},
                    {"rate", std::round(static_cast<double>(link.messages_per_minute) / 6) / 10}};
   if (link.type == "queue") row["consumer_tag"] = link.consumer_tag;
+  if (const auto* name = local_connection_of(link, connections)) row["local_connection"] = *name;
   if (!link.reason.empty()) row["error"] = link.reason;
   if (link.backlog) row["backlog"] = *link.backlog;
   if (link.last_message_ms != 0) row["last_message_ms"] = link.last_message_ms;
@@ -61,19 +93,25 @@ json::object link_row(const FederationLink& link) {
   return row;
 }
 
-Response links_response(const Request& request, std::vector<FederationLink> links) {
+awaitable<Response> links_response(Context& context, const Request& request,
+                                   std::vector<FederationLink> links) {
+  ConnectionNames connections;
+  if (!links.empty()) connections = co_await link_connections(context, request);
   std::ranges::sort(links, {}, [](const FederationLink& link) {
     return std::tie(link.vhost, link.name, link.upstream, link.id);
   });
   const auto held = std::make_shared<const std::vector<FederationLink>>(std::move(links));
-  return rows_response(request,
-                       {held->size(), [held](std::size_t row) { return link_row((*held)[row]); },
-                        held->size() * link_row_bytes});
+  auto row_at = [held, connections = std::move(connections)](std::size_t row) {
+    return link_row((*held)[row], connections);
+  };
+  co_return rows_response(request,
+                          {held->size(), std::move(row_at), held->size() * link_row_bytes});
 }
 
 // Released versions answer every user, so one who may not see links gets an empty list.
 awaitable<Response> get_links(Context& context, Request request) {
-  Response response = links_response(request, co_await visible_links(context, request));
+  std::vector<FederationLink> links = co_await visible_links(context, request);
+  Response response = co_await links_response(context, request, std::move(links));
   if (!request.is_monitor())
     response.headers.emplace_back(warning_header,
                                   "federation links are listed only for the tag 'monitoring'");
@@ -86,7 +124,7 @@ awaitable<Response> get_down_links(Context& context, Request request) {
   std::erase_if(links, [](const FederationLink& link) {
     return link.status == "running" || link.status == "starting";
   });
-  co_return links_response(request, std::move(links));
+  co_return co_await links_response(context, request, std::move(links));
 }
 
 // The path's node is ignored, because the link may have moved since it was listed.

@@ -63,8 +63,6 @@ std::size_t memory_for_rows(Context& context, const Request& request) {
     return request.part.contains("queue") || request.at("kind") == "q" ? 0
                                                                        : (queues + bindings) * 512;
   if (path[0] == "exchanges") return catalog->exchange_count() * 1024;
-  if (path[0] == "federation-links" && has_upstreams(*catalog))
-    return (queues + catalog->exchange_count()) * 1024;
   if (path[0] == "queues" && path.size() <= 2) return memory_for_queues(request, queues);
   if (path[0] == "queues" && path.size() == 4 && path[3] == "messages") return 8u << 20;
   if (path[0] == "warren" && path.size() > 2 && (path[2] == "topics" || path[2] == "groups"))
@@ -72,12 +70,14 @@ std::size_t memory_for_rows(Context& context, const Request& request) {
   const auto lists_clients = [](const std::string& part) {
     return part == "connections" || part == "channels" || part == "consumers" || part == "overview";
   };
+  const bool lists_links = path[0] == "federation-links" && has_upstreams(*catalog);
   const bool is_search = path[0] == "warren" && path.back() == "search";
-  if (!is_search && path[0] != "stream" &&
+  if (!is_search && !lists_links && path[0] != "stream" &&
       !lists_clients(path[0] == "vhosts" ? path.back() : path[0]))
     return 0;
   const inspect::Status status = context.inspector.own_status();
-  return status.self.more.connections * status.nodes * 2048;
+  return status.self.more.connections * status.nodes * 2048 +
+         (lists_links ? (queues + catalog->exchange_count()) * 1024 : 0);
 }
 
 }  // namespace
