@@ -13,7 +13,7 @@ from port_blocks import module_ports
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PORT = module_ports()
-PAGE = ROOT / "docs/reference/http-api.md"
+PAGE = ROOT / "docs/reference/http-routes.md"
 HEAD = "| Path | Methods |\n| --- | --- |\n"
 TABLE = re.compile(re.escape(HEAD) + r"(?:\|.*\n)*")
 ROUTE = re.compile(r"<tr><td><code>([^<]+)</code></td><td>([^<]+)</td></tr>")
