@@ -10,30 +10,40 @@
 
 namespace warren::kafka {
 
+namespace {
+
+SilentNodes& silent_nodes_of_reactor() {
+  static thread_local SilentNodes nodes;
+  return nodes;
+}
+
+}  // namespace
+
 // A node that reaches no majority may be the one that is cut off. It keeps listing the others, and
 // names them as leaders, so that its clients move to them.
 ClusterView::ClusterView(const catalog::Snapshot& catalog, NodeId self, const Listener& listener,
-                         std::vector<NodeId> responsive)
+                         std::vector<NodeId> responsive, SilentNodes& silent_nodes, BootTime now)
     : catalog_(catalog),
       self_(self),
       responsive_(std::move(responsive)),
       brokers_(catalog, self, listener) {
-  std::vector<NodeId> silent;
+  std::vector<const catalog::NodeInfo*> silent;
   std::size_t nodes = 0;
   catalog.for_each_node([&](const catalog::NodeInfo& node) {
     if (node.away()) return;
     ++nodes;
-    if (!responds(node.id)) silent.push_back(node.id);
+    if (!responds(node.id)) silent.push_back(&node);
   });
   is_in_minority_ = 2 * silent.size() > nodes;
   if (is_in_minority_) return;
-  for (const NodeId node : silent)
+  for (const NodeId node : silent_nodes.update(silent, now))
     brokers_.remove(node);
 }
 
 ClusterView::ClusterView(const ConnectionContext& context)
     : ClusterView(context.catalog(), context.node().session_id().node, context.listener,
-                  context.node().log().responsive_nodes()) {}
+                  context.node().log().responsive_nodes(), silent_nodes_of_reactor(),
+                  context.node().reactor().now()) {}
 
 std::string ClusterView::cluster_id() const {
   const std::uint64_t id = catalog::original_cluster_id(catalog_);
@@ -68,7 +78,7 @@ bool ClusterView::responds(NodeId node) const {
 }
 
 bool ClusterView::may_lead(NodeId node) const {
-  return brokers_.find(node) != nullptr && !(is_in_minority_ && responds(node));
+  return brokers_.find(node) != nullptr && responds(node) != is_in_minority_;
 }
 
 }  // namespace warren::kafka

@@ -8,6 +8,7 @@
 
 #include "broker/protocols/kafka/broker_list.h"
 #include "broker/protocols/kafka/codec/messages/metadata.h"
+#include "broker/protocols/kafka/handlers/topics/silent_nodes.h"
 
 namespace warren::kafka {
 
@@ -15,7 +16,7 @@ class ClusterView {
  public:
   // `responsive` has the other nodes that answer this one. The catalog outlives the view.
   ClusterView(const catalog::Snapshot& catalog, NodeId self, const Listener& listener,
-              std::vector<NodeId> responsive);
+              std::vector<NodeId> responsive, SilentNodes& silent_nodes, BootTime now);
   explicit ClusterView(const ConnectionContext& context);
 
   const BrokerList& brokers() const { return brokers_; }

@@ -24,12 +24,14 @@ class ClusterViewTest : public catalog::CatalogTest {
     snapshot_ = catalog_.snapshot();
   }
 
-  ClusterView view(std::vector<NodeId> responsive) const {
-    return {*snapshot_, NodeId(2), listener_, std::move(responsive)};
+  ClusterView view(std::vector<NodeId> responsive) {
+    return {*snapshot_, NodeId(2), listener_, std::move(responsive), silent_nodes_, now_};
   }
 
   const Listener listener_{"default", {"host", 9092}, "/"};
   std::shared_ptr<const catalog::Snapshot> snapshot_;
+  SilentNodes silent_nodes_;
+  BootTime now_{0};
 };
 
 TEST_F(ClusterViewTest, ALiveLeaderIsNamed) {
@@ -38,15 +40,28 @@ TEST_F(ClusterViewTest, ALiveLeaderIsNamed) {
   EXPECT_THAT(partition.in_sync_replicas, UnorderedElementsAre(1, 2, 3));
 }
 
-TEST_F(ClusterViewTest, ASilentNodeIsNeitherBrokerNorLeaderNorController) {
+TEST_F(ClusterViewTest, ASilentNodeIsNeitherLeaderNorController) {
   const ClusterView without_1 = view({NodeId(3)});
-  EXPECT_EQ(without_1.brokers().find(NodeId(1)), nullptr);
   EXPECT_EQ(without_1.controller(), 2);
   for (const NodeId leader : {NodeId(1), NodeId()}) {
     const auto partition = without_1.partition_in(GroupId(1), leader);
     EXPECT_THAT(partition.leader, testing::AnyOf(2, 3));
     EXPECT_THAT(partition.offline_replicas, ElementsAre(1));
     EXPECT_THAT(partition.replicas, UnorderedElementsAre(1, 2, 3));
+  }
+}
+
+TEST_F(ClusterViewTest, ASilentNodeLeavesTheBrokersOnlyAfterItsPartitionsHaveMoved) {
+  const auto lists_1 = [this](std::vector<NodeId> responsive) {
+    return view(std::move(responsive)).brokers().find(NodeId(1)) != nullptr;
+  };
+  for (int outage = 0; outage < 2; ++outage) {
+    EXPECT_TRUE(lists_1({NodeId(3)}));
+    now_ += SilentNodes::listed_for / 2;
+    EXPECT_TRUE(lists_1({NodeId(3)}));
+    now_ += SilentNodes::listed_for / 2;
+    EXPECT_FALSE(lists_1({NodeId(3)}));
+    EXPECT_TRUE(lists_1({NodeId(1), NodeId(3)}));
   }
 }
 
