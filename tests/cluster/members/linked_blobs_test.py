@@ -7,7 +7,8 @@ from pathlib import Path
 from fleet import Fleet, Node, wait_until
 
 COUNT, SIZE = 600, 500_000  # more than the logs that a store keeps for recovery
-SETTINGS = ("warren.snapshot_after_bytes = 1048576", "warren.entry_cache_bytes = 1048576")
+SETTINGS = ("warren.snapshot_after_bytes = 1048576", "warren.snapshot_interval_ms = 1000",
+            "warren.entry_cache_bytes = 1048576")
 
 
 def body(number: int) -> bytes:
@@ -24,14 +25,16 @@ def publish(node: Node) -> None:
 
 
 def consume(node: Node) -> None:
+    """Acknowledges all messages at once. A snapshot shortly before the last acknowledgement would
+    leave a file that is too small to be worth reclaiming."""
     with node.connect() as connection:
         channel = connection.channel()
-        channel.basic_qos(prefetch_count=20)
+        channel.basic_qos(prefetch_count=COUNT)
         deliveries = channel.consume("q", inactivity_timeout=60)
         for number in range(COUNT):
             method, _, received = next(deliveries)
             assert received == body(number), f"message {number}"
-            channel.basic_ack(method.delivery_tag)
+        channel.basic_ack(method.delivery_tag, multiple=True)
 
 
 def written_bytes(node: Node) -> int:
