@@ -212,7 +212,7 @@ def test_a_revoked_permission_applies_to_an_open_connection(peer, api, vhost):
     assert write(client, "s", record_batch([b"x"] * 25)).offset == 0
     api.do("PUT", f"permissions/{vhost}/guest", {"configure": ".*", "write": "^t$", "read": ".*"})
     refused = write(client, "s", ONE)
-    assert refused.error == 29 and "'s'" in refused.message
+    assert refused.error == 29 and "no write permission" in refused.message
     wait_until(lambda: api.get(f"queues/{vhost}/s").get("message_stats", {}).get("publish") == 25,
                what="a count of each record")
 
