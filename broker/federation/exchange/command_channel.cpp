@@ -68,9 +68,9 @@ CommandChannel::Pending<bool> CommandChannel::declare_on_own_connection(
   if (done) {
     done = shovel::without_value(
         co_await unshared_->call<amqp::ExchangeDeclareOk>(std::move(declare)));
-    // RabbitMQ 4 closes only the channel if no plugin of its own defines the type.
+    // RabbitMQ 4 closes only the channel, and calls the type invalid or unknown.
     lacks_type = !done && (unshared_->connection_close_code() == 503 ||
-                           done.error().contains("unknown exchange type"));
+                           done.error().contains(" exchange type '"));
     co_await unshared_->disconnect();
   }
   unshared_.reset();

@@ -49,8 +49,9 @@ HopRecorder::HopRecorder(const UpstreamNames& names, const std::string& uri,
       trusts_user_id_(settings.trust_user_id) {
   const ExchangeSite& upstream = names.upstream();
   for (const bool redelivered : {false, true}) {
+    // RabbitMQ names the downstream's exchange here, although the other fields are the upstream's.
     amqp::FieldTable item{
-        {"uri", uri}, {"exchange", upstream.exchange}, {"redelivered", redelivered}};
+        {"uri", uri}, {"exchange", downstream_.exchange}, {"redelivered", redelivered}};
     if (!upstream.cluster.empty()) item.add("cluster-name", upstream.cluster);
     item.add("vhost", upstream.vhost);
     amqp::write_value(items_.at(redelivered ? 1 : 0), std::move(item));

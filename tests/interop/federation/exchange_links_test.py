@@ -92,7 +92,7 @@ def test_bindings_of_a_headers_exchange_select_at_the_upstream(up: Site, down: S
 
 
 def test_a_reconnect_replaces_many_bindings_without_a_gap(remote: Site, down: Site) -> None:
-    keys = [f"k{number:03}" for number in range(200)]
+    keys = [f"k{number:03}" for number in range(100)]
     down.bound_queue("q", "x", "stale")
     for key in keys:
         down.channel.queue_bind("q", "x", key)

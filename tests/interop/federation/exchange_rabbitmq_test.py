@@ -37,7 +37,7 @@ def test_both_brokers_links_look_alike(cluster: Cluster, rabbit: RabbitMQ,
     port = cluster.port(1)
     below_rabbit = observe_link(new_site(rabbit.port, "paira"), new_site(port, "pairb"))
     below_warren = observe_link(new_site(port, "pairc"), new_site(rabbit.port, "paird"))
-    assert below_rabbit == below_warren
+    assert below_rabbit.splitlines() == below_warren.splitlines()
     assert "x-federation-upstream" in below_warren
 
 

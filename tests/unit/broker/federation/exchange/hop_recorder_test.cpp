@@ -23,7 +23,7 @@ shovel::Message delivery_with(const amqp::BasicProperties& properties) {
 
 amqp::FieldTable own_hop(bool redelivered) {
   return {{"uri", "amqp://east"},
-          {"exchange", "source"},
+          {"exchange", "copy"},
           {"redelivered", redelivered},
           {"cluster-name", "east"},
           {"vhost", "up"}};
