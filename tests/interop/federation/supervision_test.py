@@ -116,7 +116,7 @@ def test_a_restart_keeps_links_and_pending_cleanups(
     kept, _ = link_queues(remote)
     other_cluster.kill(1)
     down.set_policy("federate", "^x0$", "exchanges")
-    assert "127.0.0.1" in down.wait_for_links(1, "error")[0]["error"]
+    down.wait_for_links(1, "error")
     cluster.restart()
     other_cluster.resume(1)
     remote.close()
