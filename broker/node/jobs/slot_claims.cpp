@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "broker/catalog/level_4_features.h"
 
@@ -25,9 +26,8 @@ jobs::Slots SlotClaims::decide(const catalog::Snapshot& catalog,
   proposal_.reset();
   if (!catalog.allows(catalog::federation_level) || (stored == nullptr && !has_jobs)) return {};
   if (!lease) {
-    leads_since_.reset();
     // A node with a stalled disk has no lease, but is neither silent nor dead.
-    if (table_.member(self_) != nullptr && now >= had_lease_at_ + lease_expired_after_)
+    if (table_.member(self_) != nullptr && now >= had_lease_at_ + lease_expired_after())
       proposal_ = holder_.decide(table_, {.self = self_, .wants_jobs = false}).proposal;
     return {};
   }
@@ -47,13 +47,31 @@ void SlotClaims::write_proposal() {
                                       proposal_->text(), text_});
 }
 
-std::vector<jobs::Owner> SlotClaims::silent_nodes(const catalog::Snapshot& catalog) const {
+std::vector<jobs::Owner> SlotClaims::silent_nodes(const catalog::Snapshot& catalog,
+                                                  Milliseconds at_least) const {
   std::vector<jobs::Owner> silent;
   for (const auto& unheard : wire_.unheard_nodes())
     if (const catalog::NodeInfo* node = catalog.node(NodeId(unheard.node));
-        node != nullptr && Milliseconds(unheard.silence_ms) >= lease_expired_after_)
+        node != nullptr && Milliseconds(unheard.silence_ms) >= at_least)
       silent.push_back({node->name, node->incarnation.value});
   return silent;
+}
+
+// Only the catalog's leader grants leases, so only it can conclude from silence that a node has
+// none. It must wait until the leases of its predecessor have expired too.
+std::vector<jobs::Owner> SlotClaims::nodes_without_lease(const catalog::Snapshot& catalog,
+                                                         BootTime now) {
+  const auto is_member = [this](const jobs::Owner& node) { return table_.member(node) != nullptr; };
+  if (std::ranges::none_of(silent_nodes(catalog), is_member)) return {};
+  inspect::Election last;
+  for (const inspect::Election& election : status_.elections())
+    if (election.group == catalog_group_id) last = election;
+  if (last.leader != status_.self.load()) return {};
+  if (std::exchange(led_term_, last.term) != last.term) leads_since_ = now;
+  // A recent renewal of its own lease shows that this node has not been replaced.
+  const bool is_confirmed = status_.routes_until.load() >= now + lease_ / 2;
+  if (!is_confirmed || now < leads_since_ + lease_ * 33 / 32) return {};
+  return silent_nodes(catalog, lease_expired_after());
 }
 
 jobs::SlotHolder::Facts SlotClaims::facts(const catalog::Snapshot& catalog, const JobLease& lease,
@@ -65,14 +83,7 @@ jobs::SlotHolder::Facts SlotClaims::facts(const catalog::Snapshot& catalog, cons
     else if (!node.away() && !node.drained() && !node.leaving)
       facts.candidates.push_back({node.name, node.incarnation.value});
   });
-  // Only the catalog's leader grants leases, so only it can conclude from silence that a node has
-  // none. It must wait until the leases of its predecessor have expired too.
-  if (std::ranges::count(status_.led(), catalog_group_id) == 0)
-    leads_since_.reset();
-  else if (!leads_since_)
-    leads_since_ = now;
-  if (leads_since_ && now >= *leads_since_ + lease_expired_after_)
-    facts.gone = silent_nodes(catalog);
+  facts.gone = nodes_without_lease(catalog, now);
   for (const jobs::SlotTable::Member& member : table_.members)
     if (!is_alive(catalog, member.owner)) facts.gone.push_back(member.owner);
   return facts;

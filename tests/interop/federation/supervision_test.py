@@ -89,14 +89,15 @@ def test_links_move_away_from_a_lost_node_and_back(
         sent |= publish_to_all(remote, f"during {number}")
         assert len(spread.links()) == LINKS
         await_owners(spread, survivors)
-        # A frozen node may lead the catalog, whose election then comes first.
-        assert timing.at_most(time.monotonic() - failed, 5 if fail == cluster.kill else 7)
+        assert timing.at_most(time.monotonic() - failed, 5)
         recover(number)
         await_owners(spread, cluster.names())
         await_bodies(spread, sent)
         wait_until(lambda: all(remote.consumers(queue) == 1 for queue in link_queues(remote)),
                    what="one consumer for each link")
         assert len(link_queues(remote)) == LINKS
+    # That takes a minute, and the links must not wait for it.
+    assert "declared this node dead" not in cluster.log(3)
 
 
 def test_a_drained_node_runs_no_links(cluster: Cluster, remote: Site, spread: Site) -> None:
