@@ -19,8 +19,8 @@ import threading
 import time
 from collections.abc import Iterator
 
-import brokers
 import import_paths
+import brokers
 from federation import RABBITMQ_PLUGINS, Site
 from port_blocks import reserve_ports
 from warren_cluster import BUILD, wait_until

@@ -1,6 +1,6 @@
 """Shovels and links whose destination has a full queue, and links that share their connections."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
@@ -61,8 +61,7 @@ def test_a_shovel_retries_only_to_the_queues_that_refused(down: Site, is_remote:
     down.delete_policy("fuller")
     wait_until(lambda: down.depth("fuller") > ROOM, what="a retry that only one queue refuses")
     down.delete_policy("full")
-    for queue in ("full", "fuller"):
-        wait_until(lambda: down.depth(queue) >= len(BODIES), what=f"all messages in {queue}")
+    wait_until(lambda: min(map(down.depth, ("full", "fuller"))) >= len(BODIES), what="all messages")
     for queue in ("full", "fuller", *others):
         assert_exactly(down, queue, BODIES)
     wait_until(lambda: down.depth("stream") >= len(BODIES), what="the stream's length")
@@ -99,18 +98,27 @@ def test_a_random_exchange_behind_the_destination_loses_and_duplicates_nothing(d
     assert_exactly(down, "other", bodies)
 
 
-def test_a_large_message_reaches_many_queues_of_one_group_once(remote: Site) -> None:
+@pytest.fixture
+def one_group() -> Iterator[Site]:
+    cluster = Cluster(nodes=1, settings=["warren.queue_groups=1"])
+    try:
+        yield Site(cluster.start().port(1), "one-group").create()
+    finally:
+        cluster.destroy()
+
+
+def test_a_large_message_reaches_many_queues_of_one_group_once(one_group: Site) -> None:
     """More queues than one command can tell apart, and a body that travels in parts."""
-    queues = [f"q{number}" for number in range(130)]
-    limit(remote, queues[0], 0)
-    bind_all(remote, *queues)
+    queues = [f"q{number}" for number in range(70)]
+    limit(one_group, queues[0], 0)
+    bind_all(one_group, *queues)
     body = bytes(range(256)) * 5000
-    start_shovel(remote, [body])
-    wait_until(lambda: shovel_row(remote).get("reason"), what="the stall")
-    remote.delete_policy(queues[0])
-    assert_exactly(remote, queues[0], [body])
-    assert_exactly(remote, queues[-1], [body])
-    assert {remote.depth(queue) for queue in queues[1:-1]} == {1}
+    start_shovel(one_group, [body])
+    wait_until(lambda: one_group.depth(queues[1]), what="the first attempt")
+    one_group.delete_policy(queues[0])
+    assert_exactly(one_group, queues[0], [body])
+    assert_exactly(one_group, queues[-1], [body])
+    assert {one_group.depth(queue) for queue in queues[1:-1]} == {1}
 
 
 def test_a_link_retries_only_to_the_full_queue_and_delays_no_other(up: Site, down: Site) -> None:
