@@ -1,7 +1,7 @@
 #include "broker/shovel/transfer_engine.h"
 
 #include "broker/shovel/amqp10/link.h"
-#include "broker/shovel/transfer.h"
+#include "broker/shovel/transfer/transfer.h"
 
 namespace warren::shovel {
 

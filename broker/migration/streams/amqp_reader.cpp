@@ -1,7 +1,7 @@
 #include "broker/migration/streams/amqp_reader.h"
 
 #include "broker/runtime/system_clock.h"
-#include "broker/shovel/drain_detector.h"
+#include "broker/shovel/transfer/drain_detector.h"
 
 namespace warren::migration {
 

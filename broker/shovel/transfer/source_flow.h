@@ -5,10 +5,10 @@
 #include <cstdint>
 #include <optional>
 
-#include "broker/shovel/consumer_control.h"
-#include "broker/shovel/drain_detector.h"
+#include "broker/shovel/transfer/consumer_control.h"
+#include "broker/shovel/transfer/drain_detector.h"
+#include "broker/shovel/transfer/window.h"
 #include "broker/shovel/transfer_engine.h"
-#include "broker/shovel/window.h"
 
 namespace warren::shovel {
 

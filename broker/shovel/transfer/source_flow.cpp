@@ -1,4 +1,4 @@
-#include "broker/shovel/source_flow.h"
+#include "broker/shovel/transfer/source_flow.h"
 
 #include <algorithm>
 #include <utility>

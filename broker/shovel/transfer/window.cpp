@@ -1,4 +1,4 @@
-#include "broker/shovel/window.h"
+#include "broker/shovel/transfer/window.h"
 
 #include <algorithm>
 #include <utility>

@@ -5,9 +5,9 @@
 #include <memory>
 #include <optional>
 
-#include "broker/shovel/refusal_risk.h"
-#include "broker/shovel/retry_schedule.h"
-#include "broker/shovel/source_flow.h"
+#include "broker/shovel/transfer/refusal_risk.h"
+#include "broker/shovel/transfer/retry_schedule.h"
+#include "broker/shovel/transfer/source_flow.h"
 
 namespace warren::shovel {
 

@@ -1,4 +1,4 @@
-#include "broker/shovel/consumer_control.h"
+#include "broker/shovel/transfer/consumer_control.h"
 
 #include <algorithm>
 #include <utility>

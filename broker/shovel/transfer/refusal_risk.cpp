@@ -1,4 +1,4 @@
-#include "broker/shovel/refusal_risk.h"
+#include "broker/shovel/transfer/refusal_risk.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "broker/shovel/retry_schedule.h"
+#include "broker/shovel/transfer/retry_schedule.h"
 
 #include <algorithm>
 

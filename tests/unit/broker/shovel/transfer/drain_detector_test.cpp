@@ -1,4 +1,4 @@
-#include "broker/shovel/drain_detector.h"
+#include "broker/shovel/transfer/drain_detector.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "broker/shovel/transfer.h"
+#include "broker/shovel/transfer/transfer.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,11 +1,11 @@
-#include "broker/shovel/retry_schedule.h"
+#include "broker/shovel/transfer/retry_schedule.h"
 
 #include <gtest/gtest.h>
 
 #include <vector>
 
 #include "broker/amqp_codec/properties.h"
-#include "broker/shovel/refusal_risk.h"
+#include "broker/shovel/transfer/refusal_risk.h"
 
 namespace warren::shovel {
 namespace {
