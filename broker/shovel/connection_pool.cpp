@@ -47,8 +47,11 @@ std::shared_ptr<ChannelCarrier> ConnectionPool::carrier_for(const Uri& uri, cons
     channel_max = std::min(channel_max, carrier->channel_max());
   }
   auto carrier = std::make_shared<ChannelCarrier>(
-      executor_, ChannelCarrier::Options{
-                     .name = name, .side = side, .is_shared = true, .channel_max = channel_max});
+      executor_, ChannelCarrier::Options{.name = name,
+                                         .side = side,
+                                         .is_shared = true,
+                                         .wants_native_frames = true,
+                                         .channel_max = channel_max});
   entries_.push_back({uri, name, side, is_private, carrier});
   carrier->open(uri, connect_in_process_);
   return carrier;

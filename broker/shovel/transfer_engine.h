@@ -34,7 +34,7 @@ class TransferEngine {
   TransferEngine(const TransferEngine&) = delete;
   TransferEngine& operator=(const TransferEngine&) = delete;
 
-  // Call before open(). See Channel::has_native_frames().
+  // Call before open(). A pool's connections always ask. See Channel::has_native_frames().
   void ask_for_native_frames() { wants_native_frames_ = true; }
   // Opens each connection that is not open. The brokers list the connections under `name`.
   asio::awaitable<Outcome<>> open(Uri from, Uri to, std::string name);
