@@ -7,20 +7,13 @@
 #include <utility>
 
 #include "broker/amqp_codec/table.h"
-#include "broker/catalog/mqtt/mqtt_bindings.h"
+#include "broker/catalog/subscriber_arguments.h"
 
 namespace warren::federation {
 
 namespace {
 
 constexpr std::string_view bound_from_argument = "x-bound-from";
-
-// These describe an MQTT subscriber, and do not affect routing. An upstream would even ignore a
-// binding that names a member which it does not have.
-bool describes_subscriber(std::string_view argument) {
-  return argument == catalog::mqtt_member_argument || argument == "x-mqtt-share-name" ||
-         argument == "x-mqtt-subscription-opts" || argument == "x-binding-key";
-}
 
 // Returns nothing unless a link has written the value.
 std::optional<std::int64_t> hops_of_last_link(const amqp::FieldValue& bound_from) {
@@ -47,9 +40,11 @@ UpstreamBinding UpstreamBinding::of(std::string_view routing_key, std::string_vi
   // No message has the header x-bound-from, which this mode would demand. The wider binding lets
   // more messages cross, and the downstream's own binding then selects among them.
   if (table.as_string("x-match") == "all-with-x") table.set("x-match", "all");
+  // An upstream would ignore a binding that names a subscriber which it does not have.
   std::multimap<std::string_view, const amqp::FieldValue*> sorted;
   for (const auto& [name, value] : table.fields())
-    if (!describes_subscriber(name) && (name != bound_from_argument || hops_of_last_link(value)))
+    if (!catalog::describes_subscriber(name) &&
+        (name != bound_from_argument || hops_of_last_link(value)))
       sorted.emplace(name, &value);
   for (const auto& [name, value] : sorted) {
     amqp::WireWriter<std::string>(binding.arguments).short_string(name);
