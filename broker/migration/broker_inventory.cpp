@@ -165,7 +165,8 @@ std::vector<std::string> exchange_warnings(const json::value& definitions) {
   for (const json::value& queue : items_of(member(definitions, "queues")))
     if (text_at(queue, "name").starts_with(link_prefix))
       warnings.push_back(fmt::format(
-          "vhost '{}' is the upstream of federation links, whose queues move too. At the cutover, "
+          "vhost '{}' is the upstream of federation links, whose queues move too. After its "
+          "publishers have switched, "
           "point their downstreams at the destination, or delete the queues '{}...' there",
           text_at(queue, "vhost"), link_prefix));
   return warnings;

@@ -79,7 +79,8 @@ Outcome<std::vector<std::string>> list_plugin_connections(const Api& api,
 
 // RabbitMQ lists a new connection a moment late, so one empty listing is not enough.
 // REQUIRES: the vhost accepts no new connections.
-Outcome<> disconnect_rabbitmq_links(const Api& api, const std::string& vhost) {
+Outcome<> disconnect_rabbitmq_links(const Api& api, const std::string& vhost,
+                                    std::chrono::milliseconds poll_interval) {
   constexpr int quiet_rounds = 3, max_rounds = 100;
   for (int round = 0, quiet = 0; round < max_rounds; ++round) {
     const auto names = list_plugin_connections(api, vhost);
@@ -95,7 +96,7 @@ Outcome<> disconnect_rabbitmq_links(const Api& api, const std::string& vhost) {
     });
     quiet = names->empty() && !is_running ? quiet + 1 : 0;
     if (quiet == quiet_rounds) return {};
-    std::this_thread::sleep_for(std::chrono::milliseconds(250));
+    std::this_thread::sleep_for(poll_interval);
   }
   return fault(
       "the source's federation links in vhost '{}' do not disconnect, so they were left in place: "
@@ -278,7 +279,7 @@ Outcome<> FederationHandover::stop_at_source(const std::string& vhost,
         vhost));
     done = source_.api.put(fmt::format("vhost-limits/{}/max-connections", escaped(vhost)),
                            json::object{{"value", 0}});
-    if (done) done = disconnect_rabbitmq_links(source_.api, vhost);
+    if (done) done = disconnect_rabbitmq_links(source_.api, vhost, poll_interval_);
   }
   for (const json::value& row : items_at(planned, "upstreams"))
     if (done)

@@ -4,6 +4,7 @@
 // docs/internals/decisions/0060-the-life-cycle-of-links.md.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <map>
 #include <set>
@@ -27,11 +28,13 @@ class FederationHandover {
   };
 
   // The sides' members and `checkpoint` must outlive this.
-  FederationHandover(Side source, Side destination, Checkpoint& checkpoint, Reporter reporter)
+  FederationHandover(Side source, Side destination, Checkpoint& checkpoint, Reporter reporter,
+                     std::chrono::milliseconds poll_interval = std::chrono::milliseconds(250))
       : source_(source),
         destination_(destination),
         checkpoint_(checkpoint),
-        reporter_(std::move(reporter)) {}
+        reporter_(std::move(reporter)),
+        poll_interval_(poll_interval) {}
 
   // Restores the source's limits if an earlier run was killed while it had changed them. Returns
   // whether it did.
@@ -57,6 +60,7 @@ class FederationHandover {
   const Side source_, destination_;
   Checkpoint& checkpoint_;
   const Reporter reporter_;
+  const std::chrono::milliseconds poll_interval_;
   std::map<std::string, json::array> policies_;  // the source's that federate, by vhost
   std::set<std::string> taken_, seen_;           // the titles of upstreams
 };

@@ -123,6 +123,17 @@ class Site:
             raise AssertionError(f"{error}; the links are {rows[:10]}") from None
         return [row for row in rows if row["status"] == status]
 
+    def wait_for_cleanups(self) -> None:
+        """Returns when the cluster has cleaned up after a link that is removed now, and so has had
+        time for those that were removed earlier."""
+        probe = Site(self.port, f"{self.vhost}-probe").create()
+        probe.set_upstream("itself", probe, exchange="amq.fanout")
+        probe.set_policy("probe", "^amq.direct$")
+        probe.wait_for_links()
+        probe.delete_policy("probe")
+        wait_until(lambda: not probe.names("queues"), what="the cleanup")
+        probe.delete()
+
     def names(self, resource: str) -> list[str]:
         """Of the vhost's "queues" or "exchanges"."""
         return sorted(row["name"] for row in self.api.get(self.path(resource)))

@@ -92,6 +92,7 @@ def test_a_restored_copy_takes_nothing_and_deletes_nothing(
                       "--to-vhost", copy.vhost)
     copy.wait_for_links(1, "paused")
     copy.delete()
+    copy.wait_for_cleanups()
     assert up.names("queues") == [buffer]
     resume(remote)
     assert remote.receive("inbox", 1)[0].body == b"waits"

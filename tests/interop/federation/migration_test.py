@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 from federation import Site
-from house import TURN, Mover, Place
+from house import Mover, Place
 from warren_cluster import Cluster, wait_until
 
 
@@ -13,15 +13,18 @@ def place(site: Site) -> Place:
 
 
 @pytest.fixture
-def target(rabbit_site: Site) -> Iterator[Site]:
-    """The destination, where the vhost does not exist yet. A migration renames its cluster."""
+def new_port() -> Iterator[int]:
+    """Of a cluster for one test, because a migration renames it."""
     cluster = Cluster(nodes=1)
     try:
-        site = Site(cluster.start().port(1), rabbit_site.vhost)
-        yield site
-        site.close()
+        yield cluster.start().port(1)
     finally:
         cluster.destroy()
+
+
+def fill_inbox(site: Site) -> None:
+    """The queue refuses the link's messages, so they wait upstream."""
+    site.set_policy("full", "^inbox$", max_length=0, overflow="reject-publish")
 
 
 def numbers(first: int, end: int) -> list[bytes]:
@@ -29,12 +32,11 @@ def numbers(first: int, end: int) -> list[bytes]:
 
 
 def test_a_rehearsal_takes_nothing_and_a_migration_takes_over_the_backlog(
-        remote: Site, rabbit_site: Site, target: Site) -> None:
-    old = rabbit_site
+        remote: Site, rabbit_site: Site, new_port: int) -> None:
+    old, target = rabbit_site, Site(new_port, rabbit_site.vhost)
     old.bound_queue("inbox", "news")
     old.channel.queue_declare("jobs", durable=True)
-    # The full queue refuses the link's messages, so they wait upstream.
-    old.set_policy("full", "^inbox$", max_length=0, overflow="reject-publish")
+    fill_inbox(old)
     old.set_upstream("far", remote, prefetch_count=1)
     old.set_policy("federated", "^(news|jobs)$")
     old.api.do("PUT", old.path("vhost-limits", "max-connections"), {"value": 50})
@@ -56,6 +58,7 @@ def test_a_rehearsal_takes_nothing_and_a_migration_takes_over_the_backlog(
     target.wait_for_links(2, "paused")
     assert (remote.consumers(buffer), remote.depth("jobs"), target.depth("inbox")) == (1, 1, 0)
     target.delete()
+    target.wait_for_cleanups()
     target.api.do("PUT", "cluster-name", {"name": own_name})
 
     old.close()
@@ -71,20 +74,23 @@ def test_a_rehearsal_takes_nothing_and_a_migration_takes_over_the_backlog(
 
     # On the way back, deleting Warren's vhost must not delete the queue that RabbitMQ uses again.
     target.close()
+    old.delete_policy("full")
     with Mover(place(target), place(old), "--no-wait") as mover:
         mover.succeeds()
     old.wait_for_links(2)
     target.wait_for_links(2, "paused")
-    target.delete()
     assert "resource-cleanup-mode" not in old.upstream("far")
+    fill_inbox(old)
     remote.publish("news", "key", b"back")
+    target.delete()
+    target.wait_for_cleanups()
     old.delete_policy("full")
     assert old.receive("inbox", 1)[0].body == b"back"
 
 
 def test_a_migrated_upstream_keeps_buffering_for_its_downstream(
-        remote: Site, rabbit_site: Site, target: Site) -> None:
-    old, down = rabbit_site, remote
+        remote: Site, rabbit_site: Site, new_port: int) -> None:
+    old, down, target = rabbit_site, remote, Site(new_port, rabbit_site.vhost)
     down.bound_queue("inbox", "news")
     down.set_upstream("far", old)
     down.set_policy("federated", "^news$")
@@ -97,7 +103,27 @@ def test_a_migrated_upstream_keeps_buffering_for_its_downstream(
 
     with Mover(place(old), place(target), "--no-wait") as mover:
         mover.succeeds()
-    assert TURN in mover.output and "point their downstreams at the destination" in mover.output
+    assert "point their downstreams at the destination" in mover.output
     target.publish("news", "key", *numbers(20, 30))
     down.set_upstream("far", target)
     assert [message.body for message in down.receive("inbox", 30)] == numbers(0, 30)
+
+
+def test_a_migration_waits_for_remote_links_but_not_for_the_sources_own(
+        remote: Site, up: Site, new_port: int) -> None:
+    remote.bound_queue("inbox", "news")
+    up.bound_queue("inbox", "news")
+    for site, upstream in ((up, remote), (remote, up)):
+        site.set_upstream("far", upstream)
+        site.set_policy("federated", "^news$")
+        upstream.wait_for_binding("news", "#")
+    remote.close()
+    new = Site(new_port, remote.vhost)
+    with Mover(place(remote), place(new), "--grace", "0") as mover:
+        mover.says("Connections at the source: 1.")
+        up.set_upstream("far", new)
+        mover.succeeds()
+    new.wait_for_links()
+    up.wait_for_links()
+    up.publish("news", "key", b"down")
+    assert new.receive("inbox", 1)[0].body == b"down"

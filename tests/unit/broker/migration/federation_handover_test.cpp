@@ -64,7 +64,8 @@ class Handover : public testing::Test {
     Checkpoint checkpoint(api_there, "id", json::object{{"global_parameters", parameters}});
     FederationHandover handover(
         {source_api, source}, {api_there, destination}, checkpoint,
-        {[](const std::string&) {}, [this](const std::string& text) { omissions += text; }});
+        {[](const std::string&) {}, [this](const std::string& text) { omissions += text; }},
+        std::chrono::milliseconds(0));
     if (const auto recovered = handover.recover(); !recovered) return without_value(recovered);
     json::object definitions{{"policies", json::array(1, policy)}, {"parameters", json::array()}};
     handover.take_upstreams(definitions);
