@@ -201,6 +201,12 @@ def test_shovels(node: Node) -> None:
     assert as_json(node, "rabbitmqctl shovel_status") == []
 
 
+def test_federation_is_built_in(node: Node) -> None:
+    run(node, "rabbitmq-plugins enable rabbitmq_federation rabbitmq_federation_management")
+    assert "[E*] rabbitmq_queue_federation " in run(node, "rabbitmq-plugins list -e")
+    assert as_json(node, "rabbitmq-diagnostics federation_status --only-down") == []
+
+
 def test_only_the_named_connections_are_closed(node: Node) -> None:
     for line in ("add_vhost a", "add_user u u", "set_permissions_globally u .* .* .*"):
         run(node, "rabbitmqctl " + line)
