@@ -79,6 +79,15 @@ def test_an_imported_policy_or_set_starts_no_link_of_a_stored_upstream(up: Site,
     down.wait_for_links()
 
 
+def test_an_upstreams_file_is_imported_without_its_internal_exchanges(up: Site, down: Site,
+                                                                      remote: Site) -> None:
+    """`rabbitmqctl export_definitions` omits them, but not their bindings."""
+    federate(down, up)
+    file = up.api.get(up.path("definitions"))
+    file["exchanges"] = [one for one in file["exchanges"] if not one["internal"]]
+    assert import_into(remote, file).count("belongs to a federation link") == 2
+
+
 def test_a_restored_copy_takes_nothing_and_deletes_nothing(
         other_cluster: Cluster, remote: Site, up: Site, tmp_path: pathlib.Path) -> None:
     buffer = federate(remote, up)

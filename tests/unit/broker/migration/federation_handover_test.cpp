@@ -82,7 +82,8 @@ class Handover : public testing::Test {
 
   const std::string upstream_there = "/api/parameters/federation-upstream/v/u";
   const json::value upstream = parsed(
-      R"({"vhost": "v", "component": "federation-upstream", "name": "u", "value": {"uri": "amqp://far"}})");
+      R"({"vhost": "v", "component": "federation-upstream", "name": "u",
+          "value": {"uri": "amqp://far"}})");
   const json::value policy =
       parsed(R"({"vhost": "v", "name": "p", "definition": {"federation-upstream": "u"}})");
   const BrokerInventory source{"id", parsed(R"({"cluster_name": "old"})"),
