@@ -52,7 +52,8 @@ add_test(NAME cluster_wide_fanout COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/
 set_tests_properties(cluster_catch_up cluster_away cluster_wide_fanout PROPERTIES
   TIMEOUT 1800 SKIP_RETURN_CODE 77)
 # Nodes that come and go. The long form: members/resize.py --mib 2048.
-add_test(NAME cluster_members COMMAND ${python} -m pytest -x -q ${CMAKE_CURRENT_SOURCE_DIR}/members)
+add_test(NAME cluster_members
+  COMMAND ${python} -m pytest -q --maxfail=5 ${CMAKE_CURRENT_SOURCE_DIR}/members)
 add_test(NAME cluster_resize COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/members/resize.py)
 add_test(NAME cluster_slow_names
   COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/members/slow_names.py)

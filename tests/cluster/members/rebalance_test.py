@@ -251,7 +251,9 @@ def test_five_nodes_share_the_load_of_three(fleet: Fleet) -> None:
         assert column(first, "hot", "group") == groups
         first.at_rest(5)
         await_leaders(first)
-        assert "nothing moves" in first.ctl("rebalance", "--plan")
+        # A plan uses measured rates, which are uneven for a while after a change of leaders.
+        wait_until(lambda: "nothing moves" in first.ctl("rebalance", "--plan"), interval=1,
+                   what="a plan without moves")
         assert led(first, "hot") == balanced
 
 
