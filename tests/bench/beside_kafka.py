@@ -3,7 +3,8 @@
   build/venv/bin/python tests/bench/beside_kafka.py [warren] [kafka]
 
 Each has three nodes, replication 3 and acks=all. Warren syncs every write, and Kafka does not.
-Each figure for CPU is the median of --rounds measurements, after one that warms up.
+Each figure for CPU is the median of --rounds measurements, without the CPU of the idle nodes.
+Before them, both brokers write and read many small batches, so that Java has compiled Kafka's code.
 """
 
 import argparse
@@ -23,6 +24,10 @@ from warren_cluster import wait_until
 
 RECORDS = {100: 2_000_000, 1024: 300_000}  # by their size
 BATCH_RECORDS = 1000
+WARM_UP_BATCHES = 30_000
+WARM_UP_BATCH_RECORDS = 100
+SETTLE_S = 1
+IDLE_SAMPLES = 5
 RECORD_OVERHEAD = 10
 MAX_BATCH_BYTES = 2 << 20
 MANY_PARTITIONS = 10_000
@@ -51,36 +56,55 @@ class Subject:
                  for line in pathlib.Path(f"/proc/{pid}/status").read_text("ascii").splitlines())
         return max(int(line.split()[1]) for line in lines if line.startswith("VmHWM")) >> 10
 
-    def microseconds_each(self, records: int, work: Callable[[], object]) -> float:
-        """Includes the idle nodes' CPU while the tool starts."""
-        before = self.cpu_ns()
-        work()
-        return (self.cpu_ns() - before) / 1000 / records
+    def idle_ns_per_second(self) -> float:
+        samples = []
+        for _ in range(IDLE_SAMPLES):
+            before = self.cpu_ns()
+            time.sleep(1)
+            samples.append(self.cpu_ns() - before)
+        return statistics.median(samples)
 
-    def write(self, topic: str, records: int, size: int) -> None:
+    def microseconds_each(self, records: int, idle: float, work: Callable[[], object]) -> float:
+        """Includes what the nodes do just after the work, such as flushing."""
+        began, before = time.monotonic(), self.cpu_ns()
+        work()
+        time.sleep(SETTLE_S)
+        return (self.cpu_ns() - before - idle * (time.monotonic() - began)) / 1000 / records
+
+    def write(self, topic: str, records: int, size: int, batch: int = BATCH_RECORDS) -> None:
         report = run_tool(
             "ProducerPerformance", "--bootstrap-server", self.servers, "--topic", topic,
             "--num-records", records, "--record-size", size, "--throughput", -1,
             "--command-property", "acks=all", "linger.ms=1000",
-            f"batch.size={BATCH_RECORDS * (size + RECORD_OVERHEAD)}",
+            f"batch.size={batch * (size + RECORD_OVERHEAD)}",
             f"max.request.size={MAX_BATCH_BYTES}")
         assert f"{records} records sent" in report, report
 
-    def read(self, topic: str, records: int) -> None:
+    def read(self, topic: str, records: int, *options: object) -> None:
         report = run_tool("ConsumerPerformance", "--bootstrap-server", self.servers, "--topic",
-                          topic, "--num-records", records, "--hide-header", "--timeout", 60_000)
+                          topic, "--num-records", records, "--hide-header", "--timeout", 60_000,
+                          *options)
         assert int(report.splitlines()[-1].split(",")[4]) >= records, report
+
+
+def warm_up(subject: Subject) -> None:
+    records = WARM_UP_BATCHES * WARM_UP_BATCH_RECORDS
+    subject.create("warm-up")
+    subject.write("warm-up", records, 100, WARM_UP_BATCH_RECORDS)
+    subject.read("warm-up", records, "--fetch-size", 100 * WARM_UP_BATCH_RECORDS)
+    subject.admin.delete_topics(["warm-up"])["warm-up"].result()
 
 
 def measure_cpu(subject: Subject, size: int, records: int, rounds: int) -> None:
     writes, reads = [], []
+    idle = subject.idle_ns_per_second()
     for attempt in range(1 + rounds):
         topic = f"cpu-{size}-{attempt}"
         subject.create(topic)
         writes.append(subject.microseconds_each(
-            records, lambda: subject.write(topic, records, size)))  # noqa: B023
+            records, idle, lambda: subject.write(topic, records, size)))  # noqa: B023
         reads.append(subject.microseconds_each(
-            records, lambda: subject.read(topic, records)))  # noqa: B023
+            records, idle, lambda: subject.read(topic, records)))  # noqa: B023
         subject.admin.delete_topics([topic])[topic].result()
     print(f"  {size} B: {statistics.median(writes[1:]):.2f} µs to write a record, "
           f"{statistics.median(reads[1:]):.2f} µs to read it", flush=True)
@@ -134,6 +158,7 @@ def main() -> None:
                             KafkaCluster(settings=["kafka.advertised_host=127.0.0.1"]))
         try:
             subject = Subject(cluster.start())
+            warm_up(subject)
             for size, records in RECORDS.items():
                 measure_cpu(subject, size, records, options.rounds)
             print(f"  Peak memory of a node: {subject.peak_mib()} MiB", flush=True)
