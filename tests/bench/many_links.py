@@ -59,6 +59,10 @@ def await_running(down: Site, links: int, nodes: int) -> dict[str, int]:
     return dict(wait_until(spread, PATIENCE_S, 0.2, f"{links} running links on {nodes} nodes"))
 
 
+def transferred(down: Site) -> int:
+    return sum(row["messages"] for row in down.links())
+
+
 def count_duplicates(down: Site, queue: str, backlog: int) -> int:
     missing, received = set(range(backlog)), 0
     channel = down.channel
@@ -93,14 +97,14 @@ def measure(cluster: Cluster, up: Site, options: argparse.Namespace) -> None:
                                    for number in range(options.backlog)))
         resumed = time.monotonic()
         down.set_upstream("up", up)
-        await_running(down, options.links, 3)
-        print(f"with backlogs, they run after {time.monotonic() - resumed:.1f} s")
+        total = options.links * options.backlog
+        wait_until(lambda: transferred(down) >= total / 10, PATIENCE_S, 0.2, "the first messages")
 
-        moved = sum(row["messages"] for row in down.links())
+        moved = transferred(down)
         cluster.kill(VICTIM)
         killed = time.monotonic()
         spread = await_running(down, options.links, 2)
-        print(f"a node was killed after {moved} of {options.links * options.backlog} messages; "
+        print(f"a node was killed after {moved} of {total} messages; "
               f"all links run {time.monotonic() - killed:.1f} s later: {spread}")
         wait_until(lambda: not any(row["messages"] for row in up.api.get("queues")), PATIENCE_S, 1,
                    "the backlogs to arrive")
