@@ -7,6 +7,7 @@ import concurrent.futures
 import shutil
 
 import backup_page
+import federation_page
 import migrate_pages
 import monitor_pages
 import operate_pages
@@ -20,7 +21,7 @@ from packages import need
 from steps import DOCS, Run, Skip, check, paired
 
 PAGES = migrate_pages.PAGES | production_pages.PAGES | monitor_pages.PAGES | operate_pages.PAGES
-PAGES |= backup_page.PAGES | three_nodes_page.PAGES
+PAGES |= backup_page.PAGES | three_nodes_page.PAGES | federation_page.PAGES
 
 # The pages of a sequence share their machines: each begins where the previous one ended. The
 # longest sequences come first.
@@ -29,6 +30,7 @@ SEQUENCES = {
     "set-up-and-monitor": [*production_pages.PAGES, *monitor_pages.PAGES],
     "backup": [*backup_page.PAGES],
     "three-nodes": [*three_nodes_page.PAGES],
+    "federation": [*federation_page.PAGES],
     "add-and-remove": ["operate/add-node.md", "operate/remove-node.md"],
     **{name: [f"operate/{name}.md"] for name in (
         "replace-node", "maintenance", "upgrade", "quorum-loss", "damaged-store", "command-line")},
