@@ -67,7 +67,12 @@ LinkRunner::LinkRunner(LinkSpec spec, LinkContext context)
 
 boost::asio::awaitable<void> LinkRunner::run(Attempt attempt) {
   while (!is_stopping_) {
-    shovel::Outcome<Route> route = choose_route(spec_.upstream.uris, spec_.vhost, context_);
+    // A frozen node makes each attempt last long, so the URI that has just failed is left out.
+    std::vector<std::string> uris = spec_.upstream.uris;
+    if (status_.state == LinkState::error)
+      std::erase_if(uris, [this](const std::string& uri) { return shown_uri(uri) == status_.uri; });
+    if (uris.empty()) uris = spec_.upstream.uris;
+    shovel::Outcome<Route> route = choose_route(uris, spec_.vhost, context_);
     shovel::Outcome<> ended = shovel::without_value(route);
     if (route) {
       status_.uri = route->shown_uri;

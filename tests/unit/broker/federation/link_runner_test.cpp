@@ -5,6 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
+#include <utility>
 
 namespace warren::federation {
 namespace {
@@ -41,13 +42,16 @@ TEST(LinkRoute, TheShownUriHasNoSecret) {
   EXPECT_EQ(shown_uri("amqp://anna:se@cret@host"), "");
 }
 
-TEST(LinkRunner, RetriesUntilItIsStoppedAndKeepsTheLastError) {
+TEST(LinkRunner, RetriesWithAnotherUriAndKeepsTheLastError) {
   boost::asio::io_context io;
   LinkContext context = context_with_accounts();
   context.executor = io.get_executor();
-  LinkRunner runner({.upstream = {.uris = {"amqp://host"}, .reconnect_delay = {}}}, context);
+  LinkRunner runner({.upstream = {.uris = {"amqp://a", "amqp://b"}, .reconnect_delay = {}}},
+                    context);
   std::vector<LinkState> states;
-  const auto attempt = [&](Route) -> boost::asio::awaitable<shovel::Outcome<>> {
+  std::string failed_host;
+  const auto attempt = [&](Route route) -> boost::asio::awaitable<shovel::Outcome<>> {
+    EXPECT_NE(std::exchange(failed_host, route.upstream.host), route.upstream.host);
     states.push_back(runner.status().state);
     if (states.size() == 3) {
       runner.set_running();
