@@ -31,6 +31,10 @@ struct TransferRequest {
   // has received, in order. It is called at each wake-up, so notify TransferEngine::event() when
   // the answer changes. REQUIRES: an AMQP 0-9-1 source, and no limit.
   std::function<bool()> has_demand;
+  // Cancelling the last consumer may delete the queue. Without demand, the engine then holds back
+  // what it receives, and cancels only if there is another consumer. It never changes its prefetch.
+  // REQUIRES: `has_demand` and `on_backlog`.
+  bool may_be_auto_delete = false;
   std::optional<std::uint64_t> limit;  // a number of messages, at least 1
   // Also end when the source is drained; see DrainDetector.
   bool until_drained = false;

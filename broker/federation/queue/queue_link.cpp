@@ -100,6 +100,8 @@ class QueueTransfer {
       update_status();
       return demand_->wants_messages();
     };
+    // AMQP does not tell whether a queue is auto-delete, but the two are usually declared alike.
+    request.may_be_auto_delete = spec.declaration.auto_delete;
     request.forwards = [this, headers = VisitHeaders(route.shown_uri, spec.source,
                                                      engine_.destination().properties_limit())](
                            shovel::Message& message) mutable {

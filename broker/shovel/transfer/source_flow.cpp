@@ -22,7 +22,14 @@ SourceFlow::SourceFlow(TransferEngine& engine, TransferStatus& status,
       prefetch_(std::min<std::uint64_t>(request.window, limit_)),
       drain_detector_(request.has_other_consumers),
       probed_at_(Clock::now() - backlog_interval) {
-  if (is_controlled) control_.emplace(request.window, status.has_lost_source_while_stalled);
+  if (is_controlled)
+    control_.emplace(request.window,
+                     status.has_lost_source_while_stalled && !request.may_be_auto_delete);
+}
+
+bool SourceFlow::guards_queue() const {
+  return request_.may_be_auto_delete && !status_.is_stopping && control_ &&
+         control_->state() == ConsumerControl::State::consuming;
 }
 
 Subscription SourceFlow::subscription(std::uint64_t prefetch) const {
@@ -66,6 +73,7 @@ void SourceFlow::process(const amqp::Method& reply) {
   if (std::holds_alternative<amqp::BasicQosOk>(reply) && !control_)
     drain_detector_.on_reply(Clock::now());
   if (const auto* queue = std::get_if<amqp::QueueDeclareOk>(&reply)) {
+    has_seen_other_consumer_ = queue->consumer_count > 1;
     if (std::exchange(awaits_backlog_, false))
       request_.on_backlog(queue->message_count);
     else
@@ -94,13 +102,15 @@ void SourceFlow::control_consumer(bool is_ending, bool is_refused) {
   const std::size_t waiting = from_.inbox().messages.size();
   if (window_.ackable() > 0) control_->on_progress();
   const Clock::time_point now = Clock::now();
+  const bool must_stay = !std::exchange(has_seen_other_consumer_, false) && guards_queue();
+  const bool lowers_prefetch = allowance.has_spooled_too_much() && !request_.may_be_auto_delete;
   const ConsumerControl::Action action = control_->next(
-      now, {.is_wanted = !is_ending && (!request_.has_demand || request_.has_demand()),
+      now, {.is_wanted = !is_ending && (!request_.has_demand || request_.has_demand() || must_stay),
             .has_waiting = waiting > 0 || is_refused,
             .in_memory = window_.size() + waiting,
-            .spool = allowance.has_spooled_too_much() ? too_large
-                     : allowance.has_spooled()        ? in_use
-                                                      : empty});
+            .spool = lowers_prefetch           ? too_large
+                     : allowance.has_spooled() ? in_use
+                                               : empty});
   if (action != ConsumerControl::Action::none) control_sent_at_ = now;
   if (action == ConsumerControl::Action::cancel) from_.cancel();
   if (action == ConsumerControl::Action::start)

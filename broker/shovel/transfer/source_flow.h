@@ -41,6 +41,8 @@ class SourceFlow {
   void defer() { is_deferred_ = true; }
   bool is_deferred() const { return is_deferred_; }
   bool wants_more() const { return !is_deferred_ && consumed() < limit_; }
+  // The messages that have arrived must wait; see TransferRequest::may_be_auto_delete.
+  bool holds_back() const { return guards_queue() && !request_.has_demand(); }
   // More messages can arrive before any is acknowledged.
   bool expects_more() { return arrived() < limit_ && flow_ == Flow::open && !from_.is_paused(); }
   // No more messages arrive.
@@ -51,6 +53,7 @@ class SourceFlow {
 
   std::uint64_t consumed() const { return acknowledged_ + left_ + window_.size(); }
   std::uint64_t arrived() const { return consumed() + from_.inbox().messages.size(); }
+  bool guards_queue() const;
   Subscription subscription(std::uint64_t prefetch) const;
   void process(const amqp::Method& reply);
   void control_consumer(bool is_ending, bool is_refused);
@@ -69,8 +72,9 @@ class SourceFlow {
   std::optional<ConsumerControl> control_;
   Clock::time_point control_sent_at_, probed_at_;
   bool awaits_backlog_ = false, is_deferred_ = false;
-  std::uint64_t acknowledged_ = 0;  // released from the window
-  std::uint64_t gets_ = 0;          // basic.get requests sent, except those with no message to keep
+  bool has_seen_other_consumer_ = false;  // since the last update_consumer()
+  std::uint64_t acknowledged_ = 0;        // released from the window
+  std::uint64_t gets_ = 0;  // basic.get requests sent, except those with no message to keep
   std::uint64_t left_ = 0;
   // Messages that the ack mode acknowledges before their confirm, and the tag of the last.
   std::uint64_t early_count_ = 0, early_tag_ = 0;

@@ -174,6 +174,7 @@ void Transfer::publish() {
   // New messages must not overtake the republished ones.
   if (refusal_ && window_.unconfirmed() > 0) return;
   if (std::exchange(refusal_, std::nullopt) && request_.on_full) request_.on_full(false);
+  if (source_.holds_back()) return;
   std::deque<Message>& waiting = from_.inbox().messages;
   is_collecting_ = is_collecting_ && source_.expects_more();
   // An early acknowledgement grants credit, so the prefetch does not bound the window.

@@ -180,6 +180,22 @@ def test_a_link_does_not_keep_its_queue_in_use(up: Site, down: Site) -> None:
     wait_until(lambda: not down.names("queues") and not down.links(), what="the deletions")
 
 
+def test_a_full_consumer_does_not_delete_an_auto_delete_upstream(up: Site, down: Site) -> None:
+    for site in (up, down):
+        site.channel.queue_declare("q", durable=True, auto_delete=True)
+    fill(up, numbers(1000))
+    down.set_upstream("blue", up, prefetch_count=2)
+    down.set_policy("federated", "^q", "queues")
+    consumer = Consumer(down, 1)
+    consumer.await_delivery()
+    # The backlog is read every five seconds, and the consumer is full meanwhile.
+    wait_until(lambda: 0 < down.links()[0].get("backlog", 0) < 1000, what="the next backlog")
+    assert consumer.bodies(20) == numbers(20)
+    Consumer(up, 1)
+    await_consumers(up, 1)
+    assert up.depth("q") > 0
+
+
 def test_a_deleted_upstream_queue_is_declared_again(up: Site, down: Site) -> None:
     federate(down, up)
     consumer = Consumer(down, 10)
