@@ -1,6 +1,7 @@
 // The link of a federated exchange. Each attempt transfers the messages of the upstream queue while
 // an UpstreamBinder maintains that queue's bindings.
 #include <boost/asio/experimental/awaitable_operators.hpp>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -14,6 +15,10 @@
 namespace warren::federation {
 
 namespace {
+
+// A stalled link holds its messages. If the upstream took them back, the queues that are not full
+// would get them twice. This is 24 days: zero means no timeout only to Warren.
+constexpr std::int64_t link_consumer_timeout_ms = INT32_MAX;
 
 // The running coroutine shares it, and may outlive the link.
 class ExchangeTransfer {
@@ -93,6 +98,7 @@ class ExchangeTransfer {
     HopRecorder recorder(names, route.shown_uri, settings);
     const auto result = co_await engine_.transfer(
         {.queue = names.queue(),
+         .arguments = {{"x-consumer-timeout", link_consumer_timeout_ms}},
          .window = settings.prefetch,
          .ack_mode = to_engine_mode(settings.ack_mode),
          .may_fan_out = true,

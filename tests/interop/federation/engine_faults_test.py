@@ -129,12 +129,15 @@ def test_a_link_retries_only_to_the_full_queue_and_delays_no_other(up: Site, dow
     down.set_policy("federate", "^[xy]$", "exchanges")
     for exchange in "xy":
         up.wait_for_binding(exchange, "")
+    up.set_policy("impatient", "^federation: ", "queues", consumer_timeout=1)
     up.publish("x", "", *BODIES)
     wait_until(lambda: down.depth("other") >= len(BODIES) or
                any("full" in str(row) for row in down.links()), what="the stall")
     up.publish("y", "", *BODIES)
     assert_exactly(down, "healthy", BODIES)
     assert down.depth("full") == ROOM
+    consumers = wait_until(lambda: up.api.get(up.path("consumers")), what="the links' consumers")
+    assert all(row["consumer_timeout"] > 86_400_000 for row in consumers)
     down.delete_policy("full")
     assert_exactly(down, "full", BODIES)
     assert_exactly(down, "other", BODIES)
