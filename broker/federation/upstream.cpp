@@ -143,8 +143,8 @@ class UpstreamReader {
         refuse("uri: " + uri.error());
     }
     if (texts.empty()) refuse("uri is an empty list");
-    if (has_local_uri(upstream) && !json_util::flag_at(upstream, local_access_key))
-      refuse("a URI without a host works only if an administrator has stored it");
+    if (needs_administrator(upstream) && !json_util::flag_at(upstream, local_access_key))
+      refuse("only an administrator may store a URI with a client certificate or without a host");
     return texts;
   }
 
@@ -215,11 +215,13 @@ Upstream read_upstream(std::string_view name, const json::value& value,
   return upstream;
 }
 
-bool has_local_uri(const json::value& value) {
+bool needs_administrator(const json::value& value) {
   return std::ranges::any_of(uris_of(value), [](const json::value& given) {
     if (!given.is_string()) return false;
     const auto uri = amqp_client::parse_uri(given.get_string().subview());
-    return uri && uri->host.empty();
+    if (!uri) return false;
+    return uri->host.empty() ||
+           (uri->tls && !(uri->tls->certfile.empty() && uri->tls->keyfile.empty()));
   });
 }
 

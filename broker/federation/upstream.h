@@ -19,7 +19,7 @@ inline constexpr const char* upstream_set_component = "federation-upstream-set";
 // The key of an upstream that keeps its links from connecting. Its value is true for all links;
 // pause.h has the other forms. Storing the upstream without the key resumes them.
 inline constexpr const char* paused_key = "paused";
-// The node adds this key when an administrator stores an upstream that has a URI without a host.
+// The node adds this key when an administrator stores an upstream that needs_administrator().
 // Listings and exports omit it, and a client cannot set it.
 inline constexpr const char* local_access_key = "warren-local-access";
 
@@ -64,8 +64,9 @@ std::optional<std::string> validation_error(std::string_view component,
 Upstream read_upstream(std::string_view name, const boost::json::value& value,
                        const boost::json::object& overrides = {});
 
-// True if one of the upstream's URIs has no host, and so names this cluster.
-bool has_local_uri(const boost::json::value& value);
+// True if one of the upstream's URIs uses the node's own credentials: it has no host, and so names
+// this cluster, or it names a client certificate among the node's files.
+bool needs_administrator(const boost::json::value& value);
 
 // True if the upstream pauses all or some of its links.
 bool has_paused_links(const boost::json::value& value);

@@ -137,14 +137,15 @@ def test_load_definitions_starts_links_only_in_a_new_cluster(up: Site,
         cluster.destroy()
 
 
-def test_only_an_administrator_may_store_a_uri_without_a_host(
+def test_only_an_administrator_may_use_the_nodes_credentials(
         down: Site, new_site: Callable[..., Site]) -> None:
     local = {"uri": f"amqp:///{new_site(down.port).vhost}"}
     down.api.do("PUT", "users/maker", {"password": "p", "tags": "policymaker"})
     down.api.do("PUT", down.path("permissions", "maker"), RIGHTS)
     maker = Management(down.api.port, "maker:p")
     path = down.path("parameters/federation-upstream", "far")
-    for value in (local, local | {"warren-local-access": True}, {"uri": [down.uri, "amqp://"]}):
+    for value in (local, local | {"warren-local-access": True}, {"uri": [down.uri, "amqp://"]},
+                  {"uri": "amqps://127.0.0.1?certfile=client.pem&keyfile=client.key"}):
         assert maker.ask("PUT", path, {"value": value}).status == 401
     maker.do("PUT", path, {"value": {"uri": down.uri}})
     down.api.do("DELETE", "users/maker")

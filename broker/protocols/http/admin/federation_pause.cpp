@@ -34,9 +34,10 @@ awaitable<Response> change_upstream_pause(Context& context, Request request) {
     if (!catalog->allows(catalog::federation_level)) co_return bad_request(needs_level);
     value.get_object()[federation::paused_key] = true;
   } else {
-    // Such links act with the node's own permissions.
-    if (federation::has_local_uri(value) && !request.is_administrator())
-      co_return not_authorised("Only an administrator can resume an upstream without a host");
+    if (federation::needs_administrator(value) && !request.is_administrator())
+      co_return not_authorised(
+          "Only an administrator can resume an upstream with a client certificate or without a "
+          "host");
     value.get_object().erase(federation::paused_key);
   }
   co_return co_await store_parameter(context, request,

@@ -94,20 +94,21 @@ std::optional<Response> refuse_shovel(Context& context, const Request& request,
   return std::nullopt;
 }
 
-// A URI without a host acts with the node's own permissions, as a shovel's does. The stored value
-// records that an administrator gave it, because earlier releases let any policymaker store one.
+// The stored value records that an administrator gave a URI that uses the node's own credentials,
+// because earlier releases let any policymaker store one.
 awaitable<Response> put_upstream(Context& context, Request request, json::value given) {
   const auto catalog = context.catalog();
   const bool federates = catalog && catalog->allows(catalog::federation_level);
-  const bool is_local = federation::has_local_uri(given);
-  if (is_local && !request.is_administrator())
-    co_return not_authorised("Not administrator user: a URI without a host needs one");
+  const bool is_privileged = federation::needs_administrator(given);
+  if (is_privileged && !request.is_administrator())
+    co_return not_authorised(
+        "Not administrator user: a URI with a client certificate or without a host needs one");
   json::value value = federation::portable(given);
   if (federation::has_paused_links(given)) {
     if (!federates) co_return bad_request(fmt::format("it cannot be paused: {}", needs_level));
     value.get_object()[federation::paused_key] = given.at(federation::paused_key);
   }
-  if (is_local && federates) value.get_object()[federation::local_access_key] = true;
+  if (is_privileged && federates) value.get_object()[federation::local_access_key] = true;
   const std::string name = request.at("name");
   const Response stored =
       co_await store_parameter(context, request,

@@ -224,7 +224,7 @@ class Entry {
     const auto* parameter =
         catalog_.parameters().find({out_.vhost, federation::upstream_component, text("name")});
     const json::value stored = parameter != nullptr ? json_util::parsed(parameter->value) : nullptr;
-    const bool gains_access = federation::has_local_uri(*value) &&
+    const bool gains_access = federation::needs_administrator(*value) &&
                               !json_util::flag_at(stored, federation::local_access_key);
     if (federation::portable(stored) == federation::portable(*value) && !gains_access &&
         !json_util::flag_at(*value, federation::paused_key))

@@ -57,7 +57,7 @@ TEST(Upstream, AcceptsUnusableValuesThatEarlierReleasesStoredAndNamesTheirFault)
       {R"(,"queue": ")" + std::string(256, 'q') + '"', "queue is longer than 255 bytes"},
       {R"(,"uri": [])", "uri is an empty list"},
       {R"(,"uri": "amqp://ann:secret@far:99999")", "uri: "},
-      {R"(,"uri": ["amqp://far", "amqp:///other"])", "only if an administrator has stored it"}};
+      {R"(,"uri": ["amqp://far", "amqp:///other"])", "only an administrator may store"}};
   for (const auto& [keys, words] : cases) {
     EXPECT_EQ(validation_error(upstream_component, upstream_with(keys)), std::nullopt) << keys;
     const std::string error = read_upstream("u", upstream_with(keys)).error;
