@@ -43,6 +43,11 @@ foreach(suite amqp10 mqtt stomp stream_protocol kafka plugins settings controls 
   set_tests_properties(interop_${suite} PROPERTIES LABELS interop TIMEOUT 1800 COST 200
     ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 endforeach()
+add_test(NAME interop_federation_rabbitmq312 CONFIGURATIONS Full
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -q
+          ${CMAKE_CURRENT_SOURCE_DIR}/federation/rabbitmq312_long.py)
+set_tests_properties(interop_federation_rabbitmq312 PROPERTIES LABELS interop TIMEOUT 1800
+  ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 # Messages between all four protocols, and one kill -9, on one cluster. It is a part of interop_mqtt.
 add_test(NAME interop_each_protocol CONFIGURATIONS Quick
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q --maxfail=5

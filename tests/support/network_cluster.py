@@ -11,17 +11,27 @@ CLUSTER_OFFSET = 20000  # deploy/quickstart's rule
 
 
 class NetworkCluster(Cluster):
-    """REQUIRES: network.enter() was called."""
+    """REQUIRES: network.enter() was called.
 
-    def __init__(self, nodes=3, base_port=None, settings=(), programs=BUILD):
+    Several clusters can be on one `shared_network`, which their caller closes. Each has the hosts
+    from its `first_host` on.
+    """
+
+    def __init__(self, nodes=3, base_port=None, settings=(), programs=BUILD, *,
+                 shared_network=None, first_host=1):
         super().__init__(nodes, base_port, settings=settings, programs=programs)
-        self.network = network.Network(nodes)
+        self.network = shared_network or network.Network(nodes)
+        self.owns_network = not shared_network
+        self.first_host = first_host
+
+    def host_number(self, node):
+        return self.first_host + node - 1
 
     def host(self, node):
-        return self.network.for_clients(node)
+        return self.network.for_clients(self.host_number(node))
 
     def name_of(self, node):
-        return f"warren{node}@{self.network.name(node)}"
+        return f"warren{node}@{self.network.name(self.host_number(node))}"
 
     def node(self, number):
         return super().node(number) | {"name": self.name_of(number)}
@@ -36,8 +46,8 @@ class NetworkCluster(Cluster):
                   f"{peers + other - 1}" for other in range(1, self.nodes + 1))]
 
     def begin_to_resume(self, node):
-        command = [*self.network.within(node), str(QUICKSTART), "resume", str(node), "--data",
-                   str(self.data), "--build-dir", str(self.programs)]
+        command = [*self.network.within(self.host_number(node)), str(QUICKSTART), "resume",
+                   str(node), "--data", str(self.data), "--build-dir", str(self.programs)]
         for setting in self.settings_of(node):
             command += ["--set", setting]
         return subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
@@ -61,4 +71,5 @@ class NetworkCluster(Cluster):
 
     def destroy(self):
         super().destroy()
-        self.network.close()
+        if self.owns_network:
+            self.network.close()
