@@ -1,5 +1,6 @@
 // QueueLink: moves messages from an upstream queue to a federated queue while that queue's
 // consumers wait for them. It creates nothing that must be deleted later. One thread.
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -19,6 +20,9 @@
 namespace warren::federation {
 
 namespace {
+
+// The engine asks the upstream for its backlog every five seconds, unless a backup has paused it.
+constexpr std::chrono::seconds longest_silence{15};
 
 class QueueTransfer {
  public:
@@ -56,6 +60,7 @@ class QueueTransfer {
     if (done) done = co_await declare_upstream();
     if (done) {
       intake_ = Intake::accepts;
+      heard_at_ = shovel::Clock::now();
       done = shovel::without_value(co_await engine_.transfer(request_for(route)));
       intake_ = Intake::closed;
     }
@@ -108,8 +113,14 @@ class QueueTransfer {
       readdress(message, headers);
       return true;
     };
-    request.on_transferred = std::bind_front(&LinkRunner::count_transferred, &runner_);
-    request.on_backlog = std::bind_front(&LinkRunner::set_backlog, &runner_);
+    request.on_transferred = [this](std::uint64_t messages) {
+      heard_at_ = shovel::Clock::now();
+      runner_.count_transferred(messages);
+    };
+    request.on_backlog = [this](std::uint64_t messages) {
+      heard_at_ = shovel::Clock::now();
+      runner_.set_backlog(messages);
+    };
     request.on_full = [this](bool is_full) {
       intake_ = is_full ? Intake::refuses : Intake::accepts;
       update_status();
@@ -152,6 +163,9 @@ class QueueTransfer {
       runner_.set_blocked(problem);
     else if (!demand_->problem().empty())
       runner_.set_blocked(demand_->problem());
+    else if (shovel::Clock::now() > heard_at_ + longest_silence)
+      runner_.set_blocked(engine_.allowance()->is_paused() ? "a backup has paused the link"
+                                                           : "the upstream does not answer");
     else if (engine_.is_consuming() || !demand_->wants_messages())
       runner_.set_running();
   }
@@ -160,6 +174,7 @@ class QueueTransfer {
   shovel::TransferEngine engine_;
   std::shared_ptr<DemandTracker> demand_;
   Intake intake_ = Intake::closed;
+  shovel::Clock::time_point heard_at_;  // the last sign that the upstream works
 };
 
 // The transfer lives until its coroutine has noticed the stop.
