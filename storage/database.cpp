@@ -80,6 +80,8 @@ rocksdb::DBOptions database_options(const DatabaseOptions& given, rocksdb::Env& 
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kAbsoluteConsistency;
   options.track_and_verify_wals_in_manifest = true;
   options.max_total_wal_size = given.wal_bytes;
+  // A flush passes larger entries to the file system without copying them into its buffer first.
+  options.writable_file_max_buffer_size = 64u << 10;
   options.avoid_flush_during_recovery = given.replay_in_memory;
   options.max_open_files = given.open_files;
   options.max_background_jobs = 2;
