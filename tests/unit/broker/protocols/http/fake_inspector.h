@@ -82,6 +82,9 @@ struct FakeInspector : inspect::Inspector {
   void collect(S, inspect::Done<inspect::LogState> d) override { d({}); }
   void collect(S, inspect::Done<inspect::LogPublisher> d) override { d({}); }
   void collect(S, inspect::Done<inspect::LogSubscription> d) override { d({}); }
+  void collect(S, inspect::Done<inspect::FederationLink> d) override { d({}); }
+  void own_links(inspect::Done<inspect::FederationLink> d) override { d({}); }
+  void restart_link(Text, Text, inspect::Done<std::string> d) override { d({}); }
   void collect(S v, inspect::Done<inspect::Permission> d) override { give(v, permission_rows, d); }
   void collect(S v, inspect::Done<inspect::Vhost> d) override { give(v, vhost_rows, d); }
   void collect(S v, inspect::Done<inspect::User> d) override { give(v, user_rows, d); }
