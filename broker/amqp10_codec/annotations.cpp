@@ -37,11 +37,7 @@ constexpr std::string_view managed_keys[] = {"x-cc",
                                              "x-prepared-id",
 
                                              "x-shovelled",
-                                             "x-shovelled-timestamp",
-                                             "x-received-from",
-                                             "x-original-exchange",
-                                             "x-original-routing-key",
-                                             "x-original-cc"};
+                                             "x-shovelled-timestamp"};
 static_assert(std::size(managed_keys) <= 32);
 
 // Writes the union of two maps, in which `newer` wins.

@@ -8,6 +8,8 @@
 #include "broker/amqp10_codec/deaths.h"
 #include "broker/amqp10_codec/field_conversion.h"
 #include "broker/amqp10_codec/percent_encoding.h"
+#include "broker/amqp_codec/federation_hops.h"
+#include "broker/amqp_codec/property_overlay.h"
 #include "broker/amqp_codec/table.h"
 #include "broker/base/mqtt_slice.h"
 #include "broker/base/utf8.h"
@@ -52,7 +54,15 @@ bool is_mqtt_property(const StoredMessage& message, std::string_view key) {
          (key == response_topic_header || key == correlation_data_header);
 }
 
-// A message with an AMQP 1.0 slice takes only the managed annotations from its headers.
+// Links change only the headers. Without a link, a publisher's annotations of these names stay.
+bool is_set_by_federation(const BasicView& view, std::string_view key) {
+  return (key == amqp::received_from_header || key == "x-original-exchange" ||
+          key == "x-original-routing-key" || key == "x-original-cc") &&
+         amqp::has_field(view.headers, amqp::received_from_header) &&
+         amqp::has_field(view.headers, key);
+}
+
+// A message with an AMQP 1.0 slice takes only the broker's annotations from its headers.
 void annotate_from_headers(MapSection& section, const StoredMessage& message,
                            const BasicView& view) {
   const bool only_managed = is_amqp10_native(message.native);
@@ -62,7 +72,8 @@ void annotate_from_headers(MapSection& section, const StoredMessage& message,
     const std::string_view key = annotation_key_of(header);
     if (!key.starts_with("x-") || is_mqtt_property(message, key)) continue;
     const std::uint32_t managed = managed_annotation_bit(key);
-    if ((only_managed && managed == 0) || (managed_seen & managed) != 0) continue;
+    if (only_managed && managed == 0 && !is_set_by_federation(view, key)) continue;
+    if ((managed_seen & managed) != 0) continue;
     if (is_set_by_broker(message, key) || (view.type && key == "x-basic-type") || !is_utf8(key))
       continue;
     managed_seen |= managed;
@@ -95,7 +106,8 @@ void write_annotations(Writer& writer, const StoredMessage& message, const Basic
   Items entries = published.items();
   for (Value key, value; entries.next(key, value);) {
     const std::string_view name = key.as_text().value_or("");
-    if (managed_annotation_bit(name) == 0 && !is_set_by_broker(message, name))
+    if (managed_annotation_bit(name) == 0 && !is_set_by_broker(message, name) &&
+        !is_set_by_federation(view, name))
       section.entry().value(key).value(value);
   }
   annotate_from_headers(section, message, view);
