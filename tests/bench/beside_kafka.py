@@ -27,7 +27,7 @@ BATCH_RECORDS = 1000
 WARM_UP_BATCHES = 30_000
 WARM_UP_BATCH_RECORDS = 100
 SETTLE_S = 1
-IDLE_SAMPLES = 5
+IDLE_SAMPLES = 10
 RECORD_OVERHEAD = 10
 MAX_BATCH_BYTES = 2 << 20
 MANY_PARTITIONS = 10_000
@@ -57,12 +57,13 @@ class Subject:
         return max(int(line.split()[1]) for line in lines if line.startswith("VmHWM")) >> 10
 
     def idle_ns_per_second(self) -> float:
+        """The lowest sample counts, because Java may still be compiling."""
         samples = []
         for _ in range(IDLE_SAMPLES):
             before = self.cpu_ns()
             time.sleep(1)
             samples.append(self.cpu_ns() - before)
-        return statistics.median(samples)
+        return min(samples)
 
     def microseconds_each(self, records: int, idle: float, work: Callable[[], object]) -> float:
         """Includes what the nodes do just after the work, such as flushing."""
