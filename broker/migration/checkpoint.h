@@ -44,7 +44,7 @@ class Checkpoint {
   std::optional<StreamPosition> stream_position(const Queue& stream) const;
   Outcome<> set(const Queue& stream, const StreamPosition& stream_position);
 
-  // What an unfinished FederationHandover needs to resume. Null if there is none.
+  // The plan from which an unfinished FederationHandover resumes. Null if there is none.
   json::value handover(const std::string& vhost) const;
   Outcome<> set_handover(const std::string& vhost, const json::value& handover);
 

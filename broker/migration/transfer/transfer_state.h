@@ -30,7 +30,7 @@ struct Task {
   bool is_probe() const { return !queue.stream && messages == 0; }
 };
 
-// What is remembered about a queue between rounds.
+// It is kept from one round to the next.
 struct QueueState {
   std::uint64_t moved = 0;
   int empty_reads = 0;

@@ -1,0 +1,54 @@
+// Components: the objects that all phases of one migration share, and the warnings that they have
+// given. One thread.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "broker/migration/broker_inventory.h"
+#include "broker/migration/checkpoint.h"
+#include "broker/migration/definition_sync.h"
+#include "broker/migration/federation_handover.h"
+#include "broker/migration/loss_check.h"
+#include "broker/migration/migrate.h"
+#include "broker/migration/mqtt/delayed_wills.h"
+#include "broker/migration/mqtt/mqtt_sessions.h"
+#include "broker/migration/mqtt/retained_copy.h"
+#include "broker/migration/queue_transfer.h"
+#include "broker/migration/streams/stream_transfer.h"
+
+namespace warren::migration {
+
+class Components {
+ public:
+  // `plan` must already use the migration user's account at the destination.
+  Components(const Plan& plan, const BrokerInventory& source, const BrokerInventory& destination);
+
+  // Both give each text only once. An omission also makes the migration incomplete.
+  void warn_once(const std::string& text);
+  void report_omission(const std::string& text);
+  bool has_omissions() const { return !omissions_.empty(); }
+
+  const Plan& plan;
+  const BrokerInventory& source;  // both from before the migration
+  const BrokerInventory& destination;
+  const bool from_rabbitmq;
+  Checkpoint checkpoint;
+  Checkpoint reverse_checkpoint;  // of an earlier migration in the other direction
+  DefinitionSync definition_sync;
+  FederationHandover federation;
+  QueueTransfer transfer;
+  StreamTransfer streams;
+  LossCheck loss_check;
+  MqttSessions sessions;
+  DelayedWills wills;
+  RetainedCopy retained;
+
+ private:
+  QueueTransfer::Options transfer_options();
+  StreamTransfer::Options stream_options();
+
+  std::set<std::string> omissions_, warnings_;
+};
+
+}  // namespace warren::migration

@@ -1,0 +1,136 @@
+#include "broker/migration/rounds.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/migration/audit.h"
+
+namespace warren::migration {
+
+namespace {
+
+// RabbitMQ refreshes its listed counts every 5 s, and a leader election takes about as long.
+constexpr std::chrono::seconds counts_lag{6}, verify_timeout{15};
+
+}  // namespace
+
+Outcome<std::vector<Queue>> Rounds::list(const std::string& vhost, Discrepancies& discrepancies) {
+  const auto rows = list_queues(parts_.plan.source, vhost);
+  if (!rows) return std::unexpected(rows.error());
+  std::vector<Queue> queues;
+  for (const json::value& row : items_of(*rows))
+    queues.push_back(Queue::of(row));
+  const auto is_private = [](const Queue& one) {
+    return one.exclusive || one.name.starts_with("amq.");
+  };
+  if (std::erase_if(queues, is_private) > 0 && !std::exchange(reported_exclusive_, true))
+    parts_.plan.inform(
+        "Exclusive and server-named queues are not migrated, because they belong to their "
+        "clients.");
+  const auto is_new = [this](const Queue& one) { return !definitions_.has_queue(one); };
+  if (std::ranges::any_of(queues, is_new)) {
+    Outcome<> done = definitions_.reload();
+    if (done) done = parts_.definition_sync.import_queues();
+    if (!done) return std::unexpected(done.error());
+  }
+  if (parts_.from_rabbitmq && !parts_.destination.is_rabbitmq()) {
+    const Outcome<bool> cancelled = parts_.wills.cancel_obsolete(vhost, *rows, queues);
+    if (!cancelled) return std::unexpected(cancelled.error());
+    // A later will of the same client must count as a new queue.
+    if (auto loaded = *cancelled ? definitions_.reload() : Outcome<>(); !loaded)
+      return std::unexpected(loaded.error());
+  }
+  const Broker destination =
+      parts_.definition_sync.routes(vhost).direct_enqueue ? Broker::warren : Broker::rabbitmq;
+  if (auto checked = parts_.loss_check.check(vhost, destination, *rows, queues); !checked)
+    return std::unexpected(checked.error());
+  for (const Queue& queue : queues)
+    if (is_new(queue))
+      discrepancies[{vhost, queue.name}] = {"it is missing from the source's definitions"};
+  std::erase_if(queues, is_new);
+  parts_.sessions.assign(queues);
+  for (const Queue& queue : queues)
+    if (auto planned = queue.stream ? parts_.streams.plan(queue) : Outcome<>(); !planned)
+      return std::unexpected(planned.error());
+  return queues;
+}
+
+// RabbitMQ counts a classic queue on request, but quorum queues and streams only periodically.
+// Waits until the counts that `goal` needs are newer than the last use of the source. Returns
+// whether it waited.
+bool Rounds::await_current_counts(const std::vector<Queue>& queues, Verify goal) {
+  const auto needs_periodic_count = [&](const Queue& queue) {
+    // Only a stream's length reveals a compressed batch at its start or end.
+    if (queue.stream) return goal != Verify::no && !parts_.streams.is_direct(queue);
+    return queue.quorum && goal == Verify::nothing_left;
+  };
+  const auto wait =
+      std::chrono::ceil<std::chrono::milliseconds>(last_in_use_ + counts_lag - Clock::now());
+  if (!parts_.from_rabbitmq || wait.count() <= 0 ||
+      std::ranges::none_of(queues, needs_periodic_count))
+    return false;
+  parts_.transfer.run_for(wait);
+  return true;
+}
+
+Outcome<RoundResult> Rounds::run(Verify goal, const Discrepancies* only) {
+  RoundResult all;
+  for (const std::string& vhost : parts_.definition_sync.vhosts()) {
+    auto queues = list(vhost, all.discrepancies);
+    if (queues && await_current_counts(*queues, goal)) queues = list(vhost, all.discrepancies);
+    if (!queues) return std::unexpected(queues.error());
+    if (only != nullptr)
+      std::erase_if(*queues, [&](const Queue& one) { return !only->contains({vhost, one.name}); });
+    if (queues->empty() || parts_.transfer.is_stopped()) continue;
+    if (goal == Verify::nothing_left)
+      if (auto listed = add_listed_messages(parts_.plan.source, vhost, *queues); !listed)
+        return std::unexpected(listed.error());
+    std::vector<Queue> over_amqp = *queues;
+    std::erase_if(over_amqp, [this](const Queue& one) { return parts_.streams.is_direct(one); });
+    Outcome<RoundResult> found;
+    if (!over_amqp.empty())
+      found = parts_.transfer.round(over_amqp, parts_.definition_sync.routes(vhost), goal);
+    if (!found) return found;
+    parts_.streams.copy(*queues, goal, *found);
+    all.found += found->found;
+    all.missed += found->missed;
+    all.left += found->left;
+    all.discrepancies.merge(found->discrepancies);
+    for (const std::string& failure : found->failures)
+      parts_.report_omission(failure + "; its messages stay at the source");
+    for (const std::string& loss : found->losses)
+      parts_.report_omission(loss);
+  }
+  return all;
+}
+
+Outcome<RoundResult> Rounds::verify(Verify goal) {
+  Outcome<RoundResult> first = run(goal);
+  if (!first) return first;
+  Discrepancies open = std::exchange(first->discrepancies, {});
+  for (const auto deadline = Clock::now() + verify_timeout;
+       !open.empty() && !parts_.transfer.is_stopped();) {
+    parts_.transfer.disconnect_idle();
+    for (const auto& [name, discrepancy] : std::exchange(open, {}))
+      (discrepancy.is_final || Clock::now() > deadline ? first->discrepancies : open)[name] =
+          discrepancy;
+    if (open.empty()) break;
+    parts_.transfer.run_for(round_pause);
+    Outcome<RoundResult> again = run(goal, &open);
+    if (!again) return again;
+    first->left += again->left;
+    open = std::move(again->discrepancies);
+  }
+  return first;
+}
+
+void Rounds::report(const Discrepancies& discrepancies, bool is_final) {
+  for (const auto& [name, discrepancy] : discrepancies) {
+    const std::string text =
+        fmt::format("queue '{}' in vhost '{}' {} moved completely: {}", name.second, name.first,
+                    is_final ? "has not" : "has not yet", discrepancy.reason);
+    is_final ? parts_.report_omission(text) : parts_.plan.warn(text);
+  }
+}
+
+}  // namespace warren::migration

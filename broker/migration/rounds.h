@@ -1,0 +1,44 @@
+// Rounds: a round lists the source's queues and streams, and transfers the messages of each once.
+// One thread.
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "broker/migration/components.h"
+#include "broker/migration/source_definitions.h"
+
+namespace warren::migration {
+
+// The wait between two rounds that are expected to find little.
+constexpr std::chrono::milliseconds round_pause{500};
+
+class Rounds {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  Rounds(Components& parts, SourceDefinitions& definitions)
+      : parts_(parts), definitions_(definitions) {}
+
+  // If `only` is not null, the round is limited to the queues in it.
+  Outcome<RoundResult> run(Verify goal = Verify::no, const Discrepancies* only = nullptr);
+  // Runs a round, then repeats it for the queues with discrepancies. Returns those that remain.
+  Outcome<RoundResult> verify(Verify goal);
+  // Until the migration ends, a discrepancy is only a warning, because it may still be resolved.
+  void report(const Discrepancies& discrepancies, bool is_final);
+
+  // The source may have had a client until now, so its listed counts may be out of date.
+  void on_source_in_use() { last_in_use_ = Clock::now(); }
+
+ private:
+  Outcome<std::vector<Queue>> list(const std::string& vhost, Discrepancies& discrepancies);
+  bool await_current_counts(const std::vector<Queue>& queues, Verify goal);
+
+  Components& parts_;
+  SourceDefinitions& definitions_;
+  Clock::time_point last_in_use_ = Clock::now();
+  bool reported_exclusive_ = false;
+};
+
+}  // namespace warren::migration
