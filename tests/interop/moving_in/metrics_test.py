@@ -169,6 +169,8 @@ class TestThreeNodes:
             self, three: Cluster, tmp_path: Path) -> None:
         three.ctl(1, "backup", str(tmp_path))  # its metric is absent before the first one
         dashboard = json.loads((MONITORING / "dashboard.json").read_text())
+        panel_ids = [panel["id"] for panel in dashboard["panels"]]
+        assert len(set(panel_ids)) == len(panel_ids)
         variables = {"instance": ".*", "cluster": f"quickstart-{CLUSTER}"}
         asked = {filled_in(expression, variables) for expression in expressions_of(dashboard)}
         with prometheus(PROMETHEUS, list(self.PORTS)) as server:
