@@ -124,6 +124,8 @@ def drain(nodes: brokers.Nodes, down: Site, messages: int) -> Result:
 def measure(nodes: brokers.Nodes, round_trip: float, messages: int, size: int) -> Result:
     up, down = Site(nodes.ports[0], "up").create(), Site(nodes.ports[1], "down").create()
     try:
+        # Without a stored name, RabbitMQ's link resolves the host's name for each message.
+        up.api.do("PUT", "cluster-name", {"name": "benchmark"})
         build_backlog(up, down, messages, size)
         with delayed(up.port, round_trip) as port:
             start_link(up, down, port)
