@@ -26,7 +26,7 @@ class ConnectionPool;
 
 namespace warren::federation {
 
-// What a link needs from its node. Its functions may also be called after the node has stopped.
+// The node's services for a link. The functions may also be called after the node has stopped.
 struct LinkContext {
   boost::asio::any_io_executor executor;
   // Shared with the shovels. It also pauses transfers for a backup.
@@ -41,6 +41,8 @@ struct LinkContext {
   std::string cluster_name;
   // Never null.
   std::function<std::shared_ptr<const catalog::Snapshot>()> catalog;
+  // Whether the node has its routing lease. Without it, the catalog may be out of date.
+  std::function<bool()> has_lease;
 
   // For queue links: the query AwaitDemand. `done` runs on the executor, or never if the node
   // stops.
@@ -74,7 +76,8 @@ std::unique_ptr<Link> make_queue_link(LinkSpec spec, LinkContext context);
 
 // One attempt to delete the upstream queue and exchanges of `context.record`. Missing ones count as
 // deleted. It fails if the queue has a consumer, or if `is_wanted` returns false just before a
-// deletion, because the link may have been defined again.
+// deletion, because the link may have been defined again. Without its lease the node would not know
+// that, so it then deletes nothing either.
 boost::asio::awaitable<shovel::Outcome<>> clean_up_exchange_link(LinkContext context,
                                                                  std::function<bool()> is_wanted);
 

@@ -30,7 +30,7 @@ std::map<std::string, StoredUpstreams> upstreams_by_vhost(const catalog::Snapsho
   return vhosts;
 }
 
-// What a policy's setting selects, in the form of an upstream set.
+// Returns the upstreams that a policy's setting selects, in the form of an upstream set.
 boost::json::array selected_members(const catalog::Snapshot& catalog, const std::string& vhost,
                                     const catalog::Argument& setting,
                                     const StoredUpstreams& upstreams) {

@@ -43,7 +43,7 @@ struct LinkSpec {
   bool operator==(const LinkSpec&) const = default;
 };
 
-// What the keys of all links of one downstream exchange or queue begin with.
+// The keys of all links of one downstream exchange or queue begin with this.
 std::string key_prefix(std::string_view vhost, LinkKind kind, std::string_view name);
 
 }  // namespace warren::federation

@@ -12,8 +12,8 @@ Outcome<amqp_client::Uri> with_files_in(const std::string& directory, amqp_clien
     const std::string path = (base / *file).lexically_normal();
     if (directory.empty() || file->contains('\0') || !path.starts_with(base.string()))
       return fault(
-          "{}: a shovel may use only files below warren.shovel_certificates_dir. Set it on every "
-          "node, and put the URI's files there",
+          "{}: the URI may name only files below warren.shovel_certificates_dir. Set it on every "
+          "node, and put the files there",
           uri.redacted());
     *file = path;
   }

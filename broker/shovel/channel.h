@@ -68,7 +68,7 @@ class Channel final : public TransferEnd, private ChannelCarrier::Member {
   ChannelNumber number() const { return number_; }
   // From connection.start, for example "cluster_name", "product" and "version".
   const amqp::FieldTable& server_properties() const;
-  // What the channels of this connection have found out about the broker.
+  // The channels of this connection share their findings about the broker here.
   std::map<std::string, bool, std::less<>>& connection_facts() { return carrier_->facts(); }
   // The largest properties that fit into the broker's frames, in bytes.
   std::size_t properties_limit() const;

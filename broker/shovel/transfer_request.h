@@ -1,4 +1,4 @@
-// What a TransferEngine is asked to do, and how that ends. Plain values and callbacks. One thread.
+// The request that a TransferEngine runs, and its result. Plain values and callbacks. One thread.
 #pragma once
 
 #include <cstdint>
@@ -82,7 +82,7 @@ struct TransferRequest {
 // messages when the retry timeout expired or a stop was requested.
 enum class TransferResult : std::uint8_t { done, deferred, refused };
 
-// What an engine and its current transfer tell each other.
+// Shared by an engine and its current transfer.
 struct TransferStatus {
   std::size_t pending = 0;  // published, but not yet ready to be acknowledged
   bool is_stopping = false, is_consuming = false, retries_duplicate = false;

@@ -181,8 +181,8 @@ Rows tls_rows() {
       {"warren.trusted_proxies.$name", Unit::text, Assign(assign_trusted_proxy),
        "The address or network of load balancers that send a PROXY header"},
       {"warren.shovel_certificates_dir", Unit::text, Assign(assign_shovel_directory),
-       "The directory of the certificates and keys that a shovel's URI may name. If empty, a URI "
-       "cannot name any file"},
+       "The directory of the certificates and keys that the URI of a shovel or a federation "
+       "upstream may name. If empty, a URI cannot name any file"},
       {"warren.tls_tickets_for_java", Unit::flag, Assign(assign_java_tickets),
        "Whether AMQP clients in Java may resume TLS 1.3 sessions. RabbitMQ's Java client then "
        "cannot connect in NIO mode",

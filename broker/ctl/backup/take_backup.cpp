@@ -172,7 +172,7 @@ class BackupRun {
 
   Checked<> copy_queues() {
     for (int attempt = 0; attempt < max_pauses; ++attempt) {
-      say(options_, "Pausing dead-lettering and shovels to copy the rest");
+      say(options_, "Pausing dead-lettering, shovels and federation to copy the rest");
       const Clock::time_point began = Clock::now();
       throttle_.suspend(true);
       const Checked<bool> is_complete = copy_during_pause();

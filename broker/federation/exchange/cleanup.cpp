@@ -1,4 +1,5 @@
 // Deletes what the link of a federated exchange has left at its upstream.
+#include <functional>
 #include <map>
 #include <utility>
 
@@ -11,19 +12,21 @@ namespace warren::federation {
 namespace {
 
 using CleanupStep = CommandChannel::Pending<>;
+// It is asked just before each deletion.
+using Permission = std::function<shovel::Outcome<>()>;
 
 template <typename Reply>
 CleanupStep delete_if_wanted(CommandChannel& commands, amqp::Method deletion,
-                             const std::function<bool()>& is_wanted) {
+                             const Permission& permission) {
   if (shovel::Outcome<> opened = co_await commands.open(); !opened) co_return opened;
-  if (!is_wanted()) co_return shovel::fault("the link is defined again");
+  if (shovel::Outcome<> permitted = permission(); !permitted) co_return permitted;
   const auto deleted = co_await commands.call<Reply>(std::move(deletion));
   co_return commands.is_not_found() ? shovel::Outcome<>() : shovel::without_value(deleted);
 }
 
 // RabbitMQ closes the connection for `if-unused` on a quorum queue, so this counts the consumers.
 CleanupStep delete_resources(CommandChannel& commands, UpstreamNames names,
-                             const std::function<bool()>& is_wanted) {
+                             const Permission& permission) {
   const auto queue = co_await commands.call<amqp::QueueDeclareOk>(
       amqp::QueueDeclare{.queue = names.queue(), .passive = true});
   if (!queue && queue.error().contains(fmt::format("vhost {} not found", names.upstream().vhost)))
@@ -33,11 +36,11 @@ CleanupStep delete_resources(CommandChannel& commands, UpstreamNames names,
     co_return shovel::fault("the queue '{}' still has a consumer", names.queue());
   // A 404 can also mean that the queue's node is down, so the deletion is sent anyway.
   shovel::Outcome<> done = co_await delete_if_wanted<amqp::QueueDeleteOk>(
-      commands, amqp::QueueDelete{.queue = names.queue()}, is_wanted);
+      commands, amqp::QueueDelete{.queue = names.queue()}, permission);
   for (const Letter letter : {Letter::a, Letter::b})
     if (done)
       done = co_await delete_if_wanted<amqp::ExchangeDeleteOk>(
-          commands, amqp::ExchangeDelete{.exchange = names.exchange(letter)}, is_wanted);
+          commands, amqp::ExchangeDelete{.exchange = names.exchange(letter)}, permission);
   co_return done;
 }
 
@@ -48,6 +51,11 @@ boost::asio::awaitable<shovel::Outcome<>> clean_up_exchange_link(LinkContext con
                                                                  std::function<bool()> is_wanted) {
   const LinkRecord& record = context.record;
   if (record.queue.empty()) co_return shovel::Outcome<>();
+  const Permission permission = [&]() -> shovel::Outcome<> {
+    if (!context.has_lease()) return shovel::fault("this node cannot reach a quorum");
+    if (!is_wanted()) return shovel::fault("the link is defined again");
+    return {};
+  };
   std::map<std::string, shovel::Outcome<>> by_vhost;
   for (const std::string& uri : record.uris) {
     const shovel::Outcome<Route> route = choose_route({uri}, record.vhost, context);
@@ -59,7 +67,7 @@ boost::asio::awaitable<shovel::Outcome<>> clean_up_exchange_link(LinkContext con
     CommandChannel commands(std::make_shared<shovel::AsyncEvent>(context.executor), context.pool,
                             route->upstream,
                             fmt::format("Federation cleanup (upstream: {})", record.upstream_name));
-    by_vhost[vhost] = co_await delete_resources(commands, *names, is_wanted);
+    by_vhost[vhost] = co_await delete_resources(commands, *names, permission);
   }
   for (const auto& [vhost, done] : by_vhost)
     if (!done) co_return done;

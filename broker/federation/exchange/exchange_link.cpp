@@ -1,6 +1,7 @@
 // The link of a federated exchange. Each attempt transfers the messages of the upstream queue while
 // an UpstreamBinder maintains that queue's bindings.
 #include <boost/asio/experimental/awaitable_operators.hpp>
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -19,6 +20,8 @@ namespace {
 // A stalled link holds its messages. If the upstream took them back, the queues that are not full
 // would get them twice. This is 24 days: zero means no timeout only to Warren.
 constexpr std::int64_t link_consumer_timeout_ms = INT32_MAX;
+// Most backups pause the links for a shorter time, which is not worth a warning for each.
+constexpr std::chrono::seconds long_pause{10};
 
 // The running coroutine shares it, and may outlive the link.
 class ExchangeTransfer {
@@ -161,6 +164,7 @@ class ExchangeTransfer {
 
   void update_status() {
     if (!binder_ || runner_.is_stopping()) return;
+    if (!engine_.allowance()->is_paused()) unpaused_at_ = shovel::Clock::now();
     const std::string& error = refusal_.empty() ? binder_->problem() : refusal_;
     if (error != reported_error_ && !error.empty()) runner_.set_error(error);
     reported_error_ = error;
@@ -171,6 +175,8 @@ class ExchangeTransfer {
       runner_.set_blocked(problem);
     else if (binder_->is_overdue())
       runner_.set_blocked("the upstream does not answer");
+    else if (shovel::Clock::now() > unpaused_at_ + long_pause)
+      runner_.set_blocked("a backup has paused the link");
     else if (is_full_)
       runner_.set_blocked("a queue behind the exchange refuses messages: it may be full");
     else if (engine_.destination_end().is_blocked())
@@ -185,6 +191,7 @@ class ExchangeTransfer {
   std::unique_ptr<UpstreamBinder> binder_;  // only while both ends are connected
   std::string refusal_;                     // why the link cannot publish its next message
   std::string reported_error_;
+  shovel::Clock::time_point unpaused_at_ = shovel::Clock::now();
   bool is_full_ = false, has_oversized_message_ = false;
 };
 

@@ -11,7 +11,7 @@ namespace {
 
 // One round trip carries this many binds. More would delay other links on the connection.
 constexpr std::size_t commands_per_batch = 64;
-// What a bind has besides its arguments: three short strings and a few numbers.
+// Besides its arguments, a bind has three short strings and a few numbers.
 constexpr std::size_t bind_overhead_bytes = 800;
 
 // AMQP cannot list bindings, so the link repeats them instead. Each is a write at the upstream. By

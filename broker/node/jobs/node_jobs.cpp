@@ -108,6 +108,9 @@ federation::LinkContext link_context_of(const NodeJobs::Parts& parts, runtime::R
           },
       .certificate_directory = parts.settings.tls.shovel_directory,
       .catalog = std::bind_front(&cluster::NodeStatus::catalog, &parts.node_status),
+      .has_lease = [&reactor,
+                    &status =
+                        parts.node_status] { return reactor.now() < status.routes_until.load(); },
       .await_demand =
           std::bind_front(ask_for_demand, std::ref(parts.definitions), std::ref(reactor))};
 }

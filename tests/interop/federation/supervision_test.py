@@ -165,16 +165,44 @@ def test_pauses_and_edits_keep_the_backlog(cluster: Cluster, up: Site, down: Sit
     await_no_link_resources(up)
 
 
+def federate_both_kinds(down: Site, upstream: Site) -> None:
+    federate(down, upstream)
+    down.channel.queue_declare("q", durable=True)
+    down.set_policy("federate queue", "^q$", "queues")
+    down.wait_for_links(2)
+
+
+def await_blocked_by(down: Site, reason: str) -> None:
+    """The two links need not show it at the same time."""
+    missing = {"exchange", "queue"}
+
+    def both_have_shown_it() -> bool:
+        missing.difference_update(row["type"] for row in down.links()
+                                  if (row["status"], row.get("error")) == ("blocked", reason))
+        return not missing
+
+    wait_until(both_have_shown_it, interval=0.2, what=f"links that are blocked, because {reason}")
+
+
+def test_links_to_a_frozen_upstream_are_blocked(other_cluster: Cluster, remote: Site, down: Site,
+                                                faults: None) -> None:
+    federate_both_kinds(down, remote)
+    other_cluster.hang(1)
+    await_blocked_by(down, "the upstream does not answer")
+    other_cluster.unhang(1)
+    down.wait_for_links(2)
+
+
 def test_a_backup_pauses_links(up: Site, down: Site) -> None:
-    federate(down, up)
-    down.wait_for_links()
+    federate_both_kinds(down, up)
     [queue] = link_queues(up)
     with backup_pause(down.api):
         up.publish("x0", "key", b"held")
         wait_until(lambda: up.depth(queue) == 0, what="the link to receive the message")
-        time.sleep(0.5)
+        await_blocked_by(down, "a backup has paused the link")
         assert down.depth("in") == 0
     await_bodies(down, {b"held"})
+    down.wait_for_links(2)
 
 
 def test_a_restart_request_reaches_the_owner(cluster: Cluster, up: Site, down: Site) -> None:
