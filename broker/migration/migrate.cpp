@@ -5,11 +5,11 @@
 
 #include "broker/migration/broker_inventory.h"
 #include "broker/migration/clients.h"
-#include "broker/migration/components.h"
 #include "broker/migration/migration_user.h"
 #include "broker/migration/nack_default.h"
-#include "broker/migration/rounds.h"
-#include "broker/migration/source_definitions.h"
+#include "broker/migration/phases/components.h"
+#include "broker/migration/phases/rounds.h"
+#include "broker/migration/phases/source_definitions.h"
 
 namespace warren::migration {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/migration/components.h"
-#include "broker/migration/source_definitions.h"
+#include "broker/migration/phases/components.h"
+#include "broker/migration/phases/source_definitions.h"
 
 namespace warren::migration {
 

@@ -1,4 +1,4 @@
-#include "broker/migration/components.h"
+#include "broker/migration/phases/components.h"
 
 #include <functional>
 

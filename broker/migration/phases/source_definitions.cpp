@@ -1,4 +1,4 @@
-#include "broker/migration/source_definitions.h"
+#include "broker/migration/phases/source_definitions.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "broker/migration/rounds.h"
+#include "broker/migration/phases/rounds.h"
 
 #include <algorithm>
 #include <utility>

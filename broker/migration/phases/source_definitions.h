@@ -5,7 +5,7 @@
 #include <map>
 #include <set>
 
-#include "broker/migration/components.h"
+#include "broker/migration/phases/components.h"
 
 namespace warren::migration {
 
