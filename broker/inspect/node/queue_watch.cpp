@@ -125,7 +125,7 @@ void QueueWatch::OfLane::count_deaths(GroupId group, std::span<const queue::Deat
   metrics::Counts<metrics::Death>* counts = nullptr;
   for (const queue::Death& death : died) {
     if (std::exchange(last, death.message.queue) != death.message.queue) {
-      const catalog::QueueInfo* info = catalog_of(lane_).queue(last);
+      const catalog::QueueInfo* info = lane_.sessions().leaders().catalog->queue(last);
       const auto type = info == nullptr
                             ? metrics::QueueType::classic
                             : metrics::queue_type_named(catalog::queue_type_of(info->arguments));
@@ -139,7 +139,7 @@ void QueueWatch::OfLane::count_deaths(GroupId group, std::span<const queue::Deat
 
 // The messages of a deleted queue are not delivered again, so their acks do not count.
 void QueueWatch::OfLane::count_ignored(const queue::IgnoredAcks& acks) {
-  const catalog::Snapshot& catalog = catalog_of(lane_);
+  const catalog::Snapshot& catalog = *lane_.sessions().leaders().catalog;
   const catalog::QueueInfo* queue = catalog.queue(acks.queue);
   if (queue == nullptr) return;
   ignored_acks_ += acks.count;
@@ -159,7 +159,7 @@ void QueueWatch::OfLane::look() {
   last_changed_ = {};
   for (std::size_t left = looks_a_turn; left > 0 && !changed_.empty(); --left) {
     const auto found = queues_.find(changed_.back());
-    const catalog::QueueInfo* info = catalog_of(lane_).queue(changed_.back());
+    const catalog::QueueInfo* info = lane_.sessions().leaders().catalog->queue(changed_.back());
     changed_.pop_back();
     if (found == queues_.end()) continue;
     found->second.changed = false;

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "broker/base/check.h"
 #include "broker/protocols/kafka/groups/consumer_protocol.h"
 #include "broker/protocols/kafka/groups/group_limits.h"
 
