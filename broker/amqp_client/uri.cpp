@@ -28,10 +28,13 @@ std::string unescaped(std::string_view text) {
   return result;
 }
 
-// Boost.URL accepts "amqp://u:se@cret@h", and takes a part of the password as the host.
-bool has_two_at_signs(std::string_view uri) {
-  uri.remove_prefix(uri.find("//") + 2);
-  return std::ranges::count(uri.substr(0, uri.find_first_of("/?")), '@') > 1;
+// Boost.URL accepts "amqp://u:se@cret@h" and "amqp://u:se/cret@h", and takes a part of the password
+// as the host or the path.
+bool is_misread(const boost::urls::url_view& url, std::string_view text) {
+  text.remove_prefix(text.find("//") + 2);
+  const std::string path(url.encoded_path());
+  return std::ranges::count(text.substr(0, text.find_first_of("/?")), '@') > 1 ||
+         (!path.empty() && !path.starts_with('/'));
 }
 
 std::vector<std::pair<std::string, std::string>> parameters_of(std::string_view query) {
@@ -76,7 +79,7 @@ std::expected<Uri, std::string> parse_uri(std::string_view text, std::string_vie
   const bool has_tls = text.starts_with(fmt::format("{}s://", scheme));
   const auto url = boost::urls::parse_uri(text);
   if (!url || (!has_tls && std::string_view(url->scheme()) != scheme) || !url->has_authority() ||
-      url->has_fragment() || has_two_at_signs(text))
+      url->has_fragment() || is_misread(*url, text))
     return std::unexpected(fmt::format(
         "not of the form {}://user:password@host:port (write @ as %40, / as %2F)", scheme));
   const std::string_view port = url->port();
@@ -140,7 +143,7 @@ std::string with_escaped_password(std::string_view text) {
   const std::string_view user = text.substr(scheme_end + 3, colon - scheme_end - 3);
   const bool may_be_host = user == "localhost" || user.find_first_of("./[") != user.npos;
   const auto url = boost::urls::parse_uri(text);
-  if (url && !url->has_fragment() && !has_two_at_signs(text) &&
+  if (url && !url->has_fragment() && !is_misread(*url, text) &&
       (url->has_userinfo() || may_be_host))
     return std::string(text);
   std::string result(text.substr(0, colon + 1));

@@ -42,6 +42,14 @@ TEST(Uri, APasswordWithAnAtSignDoesNotBecomeTheHost) {
   EXPECT_EQ(fields(parse_uri(with_escaped_password("amqp://u:se@cret@h"))), "u|se@cret|h|0|-");
 }
 
+TEST(Uri, APasswordWithASlashDoesNotBecomeTheVhost) {
+  for (const std::string password : {"se/cret", "1se/cret", "se?cret"}) {
+    const std::string text = "amqp://u.v:" + password + "@h";
+    EXPECT_FALSE(parse_uri(text)) << text;
+    EXPECT_EQ(fields(parse_uri(with_escaped_password(text))), "u.v|" + password + "|h|0|-");
+  }
+}
+
 TEST(Uri, AnIpv6AddressLosesItsBrackets) {
   EXPECT_EQ(fields(parse_uri("amqp://[::1]")), "||::1|0|-");
   EXPECT_EQ(fields(parse_uri("amqp://a:b@[::1]:5673/v")), "a|b|::1|5673|v");
