@@ -101,6 +101,14 @@ json::array uris_of(const json::value& upstream) {
   return given.is_array() ? given.get_array() : json::array(1, given);
 }
 
+// "amqp://ann:12/34@far" is a valid URI with the host "ann". Its link would show the password as a
+// port and a vhost.
+bool may_have_unescaped_password(std::string_view uri) {
+  uri.remove_prefix(uri.find("//") + 2);
+  const std::string_view authority = uri.substr(0, uri.find_first_of("/?"));
+  return authority.contains(':') && !authority.contains('@') && uri.contains('@');
+}
+
 // Reads the values of keys whose types are valid, and keeps the first error.
 class UpstreamReader {
  public:
@@ -137,10 +145,12 @@ class UpstreamReader {
     std::vector<std::string> texts;
     for (const json::value& given : uris_of(upstream)) {
       const auto uri = amqp_client::parse_uri(given.get_string().subview());
-      if (uri)
-        texts.emplace_back(given.get_string().subview());
-      else
+      if (!uri)
         refuse("uri: " + uri.error());
+      else if (may_have_unescaped_password(given.get_string().subview()))
+        refuse("uri: write / and ? in a password as %2F and %3F, and @ after the host as %40");
+      else
+        texts.emplace_back(given.get_string().subview());
     }
     if (texts.empty()) refuse("uri is an empty list");
     if (needs_administrator(upstream) && !json_util::flag_at(upstream, local_access_key))

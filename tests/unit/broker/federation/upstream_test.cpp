@@ -65,6 +65,19 @@ TEST(Upstream, AcceptsUnusableValuesThatEarlierReleasesStoredAndNamesTheirFault)
   }
 }
 
+TEST(Upstream, DoesNotUseAUriThatWouldShowItsPassword) {
+  const auto with_uri = [](const std::string& uri) {
+    return read_upstream("u", boost::json::object{{"uri", uri}});
+  };
+  for (const std::string password : {"a/secret", "/secret", "12/secret", "12?secret"}) {
+    const Upstream upstream = with_uri("amqp://ann:" + password + "@far");
+    EXPECT_TRUE(upstream.uris.empty()) << password;
+    EXPECT_TRUE(upstream.error.contains("%2F") && !upstream.error.contains("secret")) << password;
+  }
+  for (const char* uri : {"amqp://ann:a%2Fb@far:1/a@b", "amqp://far/a@b", "amqp://far:1/a%40b"})
+    EXPECT_EQ(with_uri(uri).error, "") << uri;
+}
+
 TEST(Upstream, RefusesUnknownKeysAndWrongTypes) {
   for (const char* keys : {R"(,"hops": 1)", R"(,"max-hops": "1")", R"(,"ack-mode": "never")",
                            R"(,"uri": "http://far")", R"(,"paused": "yes")", R"(,"paused": [1])"}) {
