@@ -32,11 +32,14 @@ void find_secrets_in_uri(std::string_view uri, std::vector<std::string_view>& se
 std::vector<std::string_view> find_uri_secrets(std::string_view text) {
   constexpr std::string_view separator = "://";
   std::vector<std::string_view> secrets;
+  // A quote ends a URI only in a text that quotes it, such as JSON. Elsewhere it may be part of a
+  // password.
+  const char* const terminators = text.find('"') < text.find(separator) ? "\"\n" : "\n";
   for (std::size_t at = text.find(separator); at != text.npos;) {
     text.remove_prefix(at + separator.size());
     at = text.find(separator);
     const std::string_view uri = text.substr(0, at);
-    find_secrets_in_uri(uri.substr(0, uri.find_first_of("\"\n")), secrets);
+    find_secrets_in_uri(uri.substr(0, uri.find_first_of(terminators)), secrets);
   }
   return secrets;
 }

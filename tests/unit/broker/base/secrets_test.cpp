@@ -21,13 +21,18 @@ TEST(Secrets, AUriWithoutSecretsIsUnchanged) {
 }
 
 TEST(Secrets, APasswordIsHiddenEvenIfItIsNotEscaped) {
-  for (const std::string password : {"p", "p@q", "p/q", "p?q", "p q", "p:q"})
+  for (const std::string password : {"p", "p@q", "p/q", "p?q", "p q", "p:q", "p\"q"})
     EXPECT_EQ(without_uri_secrets("amqp://u:" + password + "@h:1/v"), "amqp://u:********@h:1/v");
 }
 
 TEST(Secrets, EveryUriAndItsQueryAreSearched) {
   EXPECT_EQ(without_uri_secrets("amqp://a:b@h,amqps://i:1?password=c@d&verify=x"),
             "amqp://a:********@h,amqps://i:1?password=********&verify=x");
+}
+
+TEST(Secrets, AQuotedUriEndsAtItsQuote) {
+  EXPECT_EQ(without_uri_secrets(R"(["amqp://a:b@h", "amqp://i:1", "c@d"])"),
+            R"(["amqp://a:********@h", "amqp://i:1", "c@d"])");
 }
 
 TEST(Secrets, ArgumentsAreOverwrittenInPlace) {
