@@ -88,3 +88,13 @@ def test_a_failed_link_is_found_among_many_without_its_password(ui: Ui, api: Man
     ui.begin("Update", within=ui.row("wrong", "Upstreams"))
     assert "PLANTED" not in ui.page.content()
     button(ui.dialog, "Cancel").click()
+
+
+def test_passwords_that_are_not_escaped_are_hidden(ui: Ui, sites: Sites) -> None:
+    _, down = sites
+    down.set_upstream("odd", ["amqp://ann@corp:PLANTED@127.0.0.1", 'amqp://ann:a"PLANTED@127.0.0.1',
+                              'amqps://127.0.0.1:1?password=a"@PLANTED&verify=verify_none'])
+    ui.open("/federation?vhost=down")
+    expect(ui.row("odd", "Upstreams")).to_contain_text(
+        "amqp://ann@corp:[redacted]@127.0.0.1 amqp://ann:[redacted]@127.0.0.1 "
+        "amqps://127.0.0.1:1?password=[redacted]&verify=verify_none")

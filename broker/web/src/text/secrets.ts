@@ -2,7 +2,15 @@
 
 import { asText } from "./untrusted";
 
+// A stored URI may be malformed, so everything from its user to its last @ counts as the password.
+const redacted = (text: string) =>
+  text
+    .replace(/([?&]password=)[^&]*/g, "$1[redacted]")
+    .replace(/(\/\/[^:]*):.*@/s, "$1:[redacted]@");
+
+const jsonString = /"((?:[^"\\]|\\.)*)"/g;
+
 export const withoutPasswords = (value: unknown) =>
-  asText(value)
-    .replace(/(\/\/[^:/@"]*):[^"]*@/g, "$1:[redacted]@")
-    .replace(/(password=)[^&"]*/g, "$1[redacted]");
+  typeof value === "string"
+    ? redacted(value)
+    : asText(value).replace(jsonString, (_, text) => `"${redacted(text)}"`);
