@@ -98,3 +98,13 @@ def test_passwords_that_are_not_escaped_are_hidden(ui: Ui, sites: Sites) -> None
     expect(ui.row("odd", "Upstreams")).to_contain_text(
         "amqp://ann@corp:[redacted]@127.0.0.1 amqp://ann:[redacted]@127.0.0.1 "
         "amqps://127.0.0.1:1?password=[redacted]&verify=verify_none")
+
+
+def test_an_upstream_is_resumed_after_an_interrupted_import(ui: Ui, sites: Sites) -> None:
+    up, down = sites
+    down.set_upstream("london", up, paused={"except": [], "imports": 1})
+    ui.open("/federation?vhost=down")
+    upstream = ui.row("london", "Upstreams")
+    expect(upstream).to_contain_text("partly paused")
+    ui.act("Resume", within=upstream)
+    expect(upstream).to_contain_text("enabled")

@@ -9,8 +9,11 @@ import { mayMakePolicy } from "../session/access";
 import { withoutPasswords } from "../text/secrets";
 
 export interface Upstream extends InVhost {
-  /** `paused` is a list of link ids if an import has paused only the links that it added. */
-  value: FieldTable & { uri: string | string[]; paused?: boolean | string[] };
+  /**
+   * `paused` is a list of link ids if an import has paused only the links that it added, and a
+   * table while an import is unfinished.
+   */
+  value: FieldTable & { uri: string | string[]; paused?: boolean | string[] | FieldTable };
 }
 
 export const upstreamPath = ({ vhost, name }: InVhost) =>

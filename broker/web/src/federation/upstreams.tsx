@@ -44,8 +44,8 @@ export function PauseButton({ vhost, name, paused }: InVhost & { paused?: boolea
 }
 
 function stateOf({ value: { paused } }: Upstream) {
-  if (Array.isArray(paused) && paused.length > 0) return "partly paused";
-  return paused === true ? "paused" : "enabled";
+  if (paused === true) return "paused";
+  return paused && Object.keys(paused).length > 0 ? "partly paused" : "enabled";
 }
 
 const columns: Column<Upstream>[] = [
