@@ -108,3 +108,10 @@ def test_an_upstream_is_resumed_after_an_interrupted_import(ui: Ui, sites: Sites
     expect(upstream).to_contain_text("partly paused")
     ui.act("Resume", within=upstream)
     expect(upstream).to_contain_text("enabled")
+
+
+def test_several_uris_leave_room_for_the_buttons(ui: Ui, sites: Sites) -> None:
+    up, down = sites
+    down.set_upstream("london-production", [up.uri] * 3, queue_type="quorum")
+    ui.open("/federation?vhost=down")
+    expect(button(ui.row("london", "Upstreams"), "Delete")).to_be_in_viewport(ratio=1)

@@ -4,7 +4,7 @@ import { encoded } from "../browser/location";
 import { State } from "../components/status";
 import { InlineFields } from "../components/values";
 import { ConfirmButton, DialogButton, FormDialog } from "../forms/dialogs";
-import { type Column, vhostColumn } from "../lists/columns";
+import { type Column, clipped, vhostColumn } from "../lists/columns";
 import { List } from "../lists/List";
 import { scoped } from "../lists/VhostFilter";
 import { Name } from "../text/untrusted";
@@ -51,7 +51,13 @@ function stateOf({ value: { paused } }: Upstream) {
 const columns: Column<Upstream>[] = [
   { label: "Name", field: "name" },
   vhostColumn,
-  { label: "URI", field: "value.uri", render: shownUris, exported: shownUris, unsortable: true },
+  clipped({
+    label: "URI",
+    field: "value.uri",
+    render: shownUris,
+    exported: shownUris,
+    unsortable: true,
+  }),
   {
     label: "Options",
     field: "value",
