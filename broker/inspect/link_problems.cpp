@@ -84,10 +84,11 @@ Problem problem_of_down_links(const AffectedLinks& links) {
   return {
       .summary = fmt::format("{} is {}: {}.{}", link_subject(link), is_blocked ? "blocked" : "down",
                              reason, further_links(links, "down or blocked")),
-      .action = is_blocked ? "Consume from the full queue, or end the alarm. Meanwhile, "
-                             "messages wait upstream."
-                           : "Check the upstream's URI and user, and that it is reachable. "
-                             "The link retries by itself."};
+      .action = is_blocked
+                    ? "Correct that cause, for example by consuming from a full queue. Meanwhile, "
+                      "messages wait upstream."
+                    : "Correct that cause. If it lies upstream, check the URI, the user and the "
+                      "network. The link retries by itself."};
 }
 
 Problem problem_of_slow_links(const AffectedLinks& links) {
@@ -105,9 +106,11 @@ Problem problem_of_paused_links(const AffectedLinks& links) {
   return {
       .summary = fmt::format("Federation upstream '{}' in vhost '{}' has {} paused link{}.",
                              link.upstream, link.vhost, links.count, links.count == 1 ? "" : "s"),
-      .action = fmt::format("If this cluster should take the upstream's messages, run: "
-                            "warrenctl resume_federation_upstream -p {} {}",
-                            quoted_for_shell(link.vhost), quoted_for_shell(link.upstream))};
+      .action =
+          fmt::format("If this cluster should take the upstream's messages, run: "
+                      "warrenctl resume_federation_upstream -p {} {}{}",
+                      quoted_for_shell(link.vhost), link.upstream.starts_with('-') ? "-- " : "",
+                      quoted_for_shell(link.upstream))};
 }
 
 }  // namespace

@@ -43,7 +43,7 @@ TEST(LinkProblems, TheFailedLinksOfAnUpstreamAreOneProblem) {
 TEST(LinkProblems, ABlockedLinkIsNotBlamedOnItsUpstream) {
   const auto problems = problems_of_links({link_with("blocked")});
   ASSERT_EQ(problems.size(), 1u);
-  EXPECT_TRUE(problems[0].action.starts_with("Consume from the full queue"));
+  EXPECT_TRUE(problems[0].action.contains("consuming from a full queue"));
 }
 
 TEST(LinkProblems, ALinkMayTakeAMinuteToStart) {
@@ -80,6 +80,7 @@ TEST(LinkProblems, TheCommandToResumeIsSafeToPaste) {
   ASSERT_EQ(problems.size(), 1u);
   EXPECT_TRUE(problems[0].action.ends_with(
       R"(warrenctl resume_federation_upstream -p shop 'it'\''s $(here)')"));
+  EXPECT_TRUE(problems_of_links({link_with("paused", "-q")})[0].action.ends_with("-p shop -- -q"));
 }
 
 TEST(LinkProblems, OnlyTheTenWorstUpstreamsAreNamed) {
