@@ -9,7 +9,8 @@ pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET cjose)
 pkg_check_modules(LDAP REQUIRED IMPORTED_TARGET ldap)
 pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
-pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
+# With the prefix ZSTD, it would overwrite the cached variables that RocksDB's package has set.
+pkg_check_modules(LIBZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(DEFLATE REQUIRED IMPORTED_TARGET libdeflate)
 # Not through pkg-config, so that the packages get the build of Snappy that their RocksDB uses.
 find_package(Snappy REQUIRED)
@@ -27,7 +28,7 @@ warren_library(stream_protocol_codec DIR ${b}/protocols/stream_protocol/codec DE
 warren_library(kafka_codec DIR ${b}/protocols/kafka/codec DEPS base)
 warren_library(log DIR ${b}/log DEPS base absl::btree)
 warren_library(records DIR ${b}/records
-  DEPS log amqp10_codec checksum PkgConfig::DEFLATE PkgConfig::LZ4 PkgConfig::ZSTD Snappy::snappy)
+  DEPS log amqp10_codec checksum PkgConfig::DEFLATE PkgConfig::LZ4 PkgConfig::LIBZSTD Snappy::snappy)
 warren_library(queue DIR ${b}/queue DEPS base log absl::btree)
 warren_library(session DIR ${b}/session DEPS base)
 warren_library(selector DIR ${b}/selector DEPS amqp_codec amqp10_codec)
