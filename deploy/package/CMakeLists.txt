@@ -13,12 +13,14 @@ foreach(program warren-server warrenctl warren-perf)
   target_link_options(${program} PRIVATE -Wl,--disable-new-dtags -Wl,--build-id)
   target_link_options(${program} PRIVATE -Wl,--gc-sections)
 endforeach()
-# The release packages must stay below 50 MB when they are unpacked.
+# These options make the release packages smaller.
 if(WARREN_PACKAGE_VERSION AND NOT WARREN_QUICK_BUILD)
   foreach(program warren-server warrenctl warren-perf)
     target_link_options(${program} PRIVATE -Wl,--icf=safe,-z,pack-relative-relocs)
   endforeach()
-  target_link_options(warrenctl PRIVATE -Wl,--as-needed)  # it calls nothing in abseil
+  foreach(program warrenctl warren-perf)
+    target_link_options(${program} PRIVATE -Wl,--as-needed)  # they call nothing in abseil
+  endforeach()
   foreach(target config ctl migration warrenctl)
     target_compile_options(${target} PRIVATE -Oz)
   endforeach()
