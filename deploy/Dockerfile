@@ -10,8 +10,11 @@ ARG BASE=debian:bookworm-slim
 FROM ${BASE} AS runtime
 
 COPY deploy/install-packages deploy/packages-runtime.txt /tmp/deploy/
+# gRPC's package brings the compiler's library and builds without TLS, which no program here loads.
 RUN /tmp/deploy/install-packages /tmp/deploy/packages-runtime.txt \
  && rm -rf /tmp/deploy /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log \
+      /var/cache/debconf/*-old /usr/lib/*/libprotoc.so* /usr/lib/*/libgrpc_plugin_support.so* \
+      /usr/lib/*/libgrpc*_unsecure.so* \
  && groupadd --system --gid 5672 warren \
  && useradd --system --uid 5672 --gid warren --home-dir /var/lib/warren --no-create-home \
             --shell /usr/sbin/nologin warren \
