@@ -124,7 +124,7 @@ def drain(nodes: brokers.Nodes, down: Site, messages: int) -> Result:
 def measure(nodes: brokers.Nodes, round_trip: float, messages: int, size: int) -> Result:
     up, down = Site(nodes.ports[0], "up").create(), Site(nodes.ports[1], "down").create()
     try:
-        # Without a stored name, RabbitMQ's link resolves the host's name for each message.
+        # Without a stored name, RabbitMQ's link is several times slower.
         up.api.do("PUT", "cluster-name", {"name": "benchmark"})
         build_backlog(up, down, messages, size)
         with delayed(up.port, round_trip) as port:
@@ -137,8 +137,8 @@ def measure(nodes: brokers.Nodes, round_trip: float, messages: int, size: int) -
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--messages", type=int, default=60_000, help="of each backlog")
-    parser.add_argument("--warren-factor", type=int, default=5,
+    parser.add_argument("--messages", type=int, default=20_000, help="of each backlog")
+    parser.add_argument("--warren-factor", type=int, default=15,
                         help="Warren's backlog without a delay is so many times longer")
     parser.add_argument("--size", type=int, default=1024, help="bytes of a body")
     parser.add_argument("--only", choices=("Warren", "RabbitMQ"))
