@@ -30,6 +30,8 @@ def declare_some(cluster, node, numbers):
 
 
 def test_ten_thousand_durable_queues(cluster):
+    # An earlier test has restarted a node. The return of its groups would count as an election.
+    cluster.wait_for_preferred_leaders()
     with Watch(cluster, f"{COUNT} queues"):
         failures = []
 
