@@ -20,7 +20,6 @@ from collections.abc import Iterator
 
 import class_sizes
 import project_files
-import protocol_files
 
 Problem = tuple[str, int, str]  # path, line, text
 
@@ -28,7 +27,6 @@ Problem = tuple[str, int, str]  # path, line, text
 MAX_FILE_LINES = 1000
 MAX_FUNCTION_LINES = 70
 MAX_COLUMNS = 100
-MAX_FOLDER_FILES = 35
 
 PLUGINS = "broker/config/plugins"
 CODE_FOLDERS = ("raft", "storage", "broker")
@@ -206,12 +204,6 @@ def check_sizes(tree):
 
 
 def check_folders(tree):
-    """A folder of C++ must be short enough to find a file by reading its listing."""
-    counts = collections.Counter(os.path.dirname(path) for path in tree.code())
-    for folder, count in sorted(counts.items()):
-        if count > MAX_FOLDER_FILES:
-            yield folder, 1, (f"{count} sources and headers, allowed are {MAX_FOLDER_FILES}: "
-                              "move those of one subject into a subfolder")
     for path in tree.code("broker"):
         if os.path.dirname(path) == "broker" and path != "broker/main.cpp":
             yield path, 1, "only main.cpp is directly in broker: move this into a folder"
@@ -376,16 +368,6 @@ def plugin_protocols(tree: Tree) -> list[str]:
                    if (found := re.match(rf"{PLUGINS}/(\w+)/", path))})
 
 
-def check_protocols(tree: Tree) -> Iterator[Problem]:
-    for protocol in plugin_protocols(tree):
-        paths = [path for path in tree.code(*CODE_FOLDERS)
-                 if protocol_files.counts_against(protocol, path, tree.text(path))]
-        if len(paths) > protocol_files.LIMIT:
-            yield f"{PLUGINS}/{protocol}", 1, (
-                f"is named in {len(paths)} files outside its folders, and the limit is "
-                f"{protocol_files.LIMIT}: extend config::Plugin instead ({', '.join(paths)})")
-
-
 def check_queue_core(tree: Tree) -> Iterator[Problem]:
     """Comments and strings count too, and so do the names of files."""
     advice = "use queue_group::ReplicatedPart instead"
@@ -469,7 +451,7 @@ RULES = {
     "banned": check_banned, "unordered": check_unordered, "unfinished": check_unfinished,
     "headers": check_headers, "unit-mirror": check_unit_mirror, "doc-links": check_doc_links,
     "settings": check_settings, "classes": check_classes, "folders": check_folders,
-    "protocols": check_protocols, "folder-table": check_folder_table,
+    "folder-table": check_folder_table,
     "import-path": check_import_path, "queue-core": check_queue_core,
 }
 

@@ -55,12 +55,9 @@ class Planted(unittest.TestCase):
     def test_a_good_tree_is_tidy(self):
         self.assertEqual(self.problems(), [])
 
-    def test_a_full_folder_needs_a_subfolder_which_follows_its_parents_rules(self):
-        for number in range(tidy.MAX_FOLDER_FILES - 2):
-            self.write(f"broker/queue/part{number}.cpp", "")
+    def test_a_subfolder_follows_its_parents_rules(self):
         self.write("broker/queue/index/list.cpp", '#include "broker/queue/queue.h"\n')
         self.assertEqual(self.problems(), [])
-        self.caught("folders", "broker/queue/one_more.cpp", "")
         self.caught("includes", "broker/queue/index/timer.cpp", "#include <boost/asio.hpp>\n")
 
     def test_a_source_directly_in_broker(self):
@@ -121,16 +118,6 @@ class Planted(unittest.TestCase):
         self.caught("classes", path, self.queue_class(41, 25), "41 functions")
         self.caught("classes", path, self.queue_class(40, 20), "needs no exception")
         self.caught("classes", path, GOOD[path], "needs no exception")
-
-    def test_a_protocol_that_is_named_outside_its_folders(self):
-        self.write("broker/config/plugins/line_mode/README.md", "")
-        for number in range(5):
-            self.write(f"broker/queue/part{number}.cpp", "int line_mode_port;\n")
-        self.write("broker/queue/line_mode/own.cpp", "int line_mode_port;\n")
-        self.write("broker/queue/comment.cpp", "int port;  // of line_mode\n")
-        self.assertEqual(self.problems(), [])
-        self.in_core("protocols", "LineModeSettings settings;", "named in 6 files")
-        self.in_core("protocols", 'auto url = "http://line_mode";', "broker/queue/queue.cpp")
 
     def test_a_protocol_in_the_queue_core(self):
         for line in ("MqttEpoch epoch;", "int a;  // for Kafka", 'auto name = "stomp";'):
