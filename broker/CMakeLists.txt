@@ -22,8 +22,8 @@ include(${b}/base/version.cmake)
 warren_library(amqp_codec DIR ${b}/amqp_codec DEPS base)
 warren_library(amqp10_codec DIR ${b}/amqp10_codec DEPS amqp_codec)
 warren_library(routing DIR ${b}/routing DEPS base)
-warren_library(mqtt_codec DIR ${b}/mqtt_codec DEPS amqp10_codec routing)
-warren_library(stomp_codec DIR ${b}/stomp_codec DEPS amqp10_codec OpenSSL::Crypto)
+warren_library(mqtt_codec DIR ${b}/protocols/mqtt/codec DEPS amqp10_codec routing)
+warren_library(stomp_codec DIR ${b}/protocols/stomp/codec DEPS amqp10_codec OpenSSL::Crypto)
 warren_library(stream_protocol_codec DIR ${b}/protocols/stream_protocol/codec DEPS base)
 warren_library(kafka_codec DIR ${b}/protocols/kafka/codec DEPS base)
 warren_library(log DIR ${b}/log DEPS base absl::btree)
@@ -64,9 +64,9 @@ warren_library(amqp10 DIR ${b}/protocols/amqp10
   DEPS amqp10_codec selector service net auth config metrics)
 warren_library(mqtt_state DIR ${b}/protocols/mqtt/state DEPS queue_group mqtt_codec)
 warren_library(mqtt_session DIR ${b}/protocols/mqtt/session DEPS mqtt_state service)
-warren_library(mqtt DIR ${b}/protocols/mqtt EXCLUDE "/protocols/mqtt/(state|session)/"
+warren_library(mqtt DIR ${b}/protocols/mqtt EXCLUDE "/protocols/mqtt/(codec|state|session)/"
   DEPS mqtt_session net auth config metrics)
-warren_library(stomp DIR ${b}/protocols/stomp
+warren_library(stomp DIR ${b}/protocols/stomp EXCLUDE /protocols/stomp/codec/
   DEPS stomp_codec selector service net auth config metrics)
 warren_library(stream_protocol DIR ${b}/protocols/stream_protocol
   EXCLUDE "/protocols/stream_protocol/(codec|state)/"

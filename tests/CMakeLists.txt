@@ -25,22 +25,17 @@ endforeach()
 foreach(folder base amqp_codec routing queue session selector catalog runtime auth config metrics net
                tls json inspect raft_group queue_group catalog_group peers cluster service protocols/amqp091
                protocols/http protocols/prometheus amqp_client stream_client shovel migration node auth_backends
-               amqp10_codec protocols/amqp10 mqtt_codec stomp_codec protocols/stomp
-               failover_test history log records jobs federation)
+               amqp10_codec protocols/amqp10 failover_test history log records jobs federation)
   cmake_path(GET folder FILENAME name)
   warren_unit_test(${name} DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/${folder} DEPS ${name})
 endforeach()
-set(mqtt_tests ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/protocols/mqtt)
-warren_unit_test(mqtt_state DIR ${mqtt_tests}/state DEPS mqtt_state)
-warren_unit_test(mqtt DIR ${mqtt_tests} EXCLUDE /protocols/mqtt/state/ DEPS mqtt)
-set(stream_tests ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/protocols/stream_protocol)
-warren_unit_test(stream_protocol_codec DIR ${stream_tests}/codec DEPS stream_protocol_codec)
-warren_unit_test(stream_protocol DIR ${stream_tests} EXCLUDE /stream_protocol/codec/
-  DEPS stream_protocol)
-set(kafka_tests ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/protocols/kafka)
-warren_unit_test(kafka_codec DIR ${kafka_tests}/codec DEPS kafka_codec)
-warren_unit_test(kafka_groups DIR ${kafka_tests}/groups DEPS kafka_groups)
-warren_unit_test(kafka DIR ${kafka_tests} EXCLUDE "/protocols/kafka/(codec|groups)/" DEPS kafka)
+set(protocols ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/protocols)
+foreach(name mqtt stomp stream_protocol kafka)
+  warren_unit_test(${name}_codec DIR ${protocols}/${name}/codec DEPS ${name}_codec)
+  warren_unit_test(${name} DIR ${protocols}/${name} EXCLUDE "/${name}/(codec|state|groups)/" DEPS ${name})
+endforeach()
+warren_unit_test(mqtt_state DIR ${protocols}/mqtt/state DEPS mqtt_state)
+warren_unit_test(kafka_groups DIR ${protocols}/kafka/groups DEPS kafka_groups)
 # The image is built without the tests' sources.
 if(TARGET unit_queue_group)
   # These tests compute a lot. The linker keeps the first copy of an inline function, which should be

@@ -32,11 +32,13 @@ PLUGINS = "broker/config/plugins"
 CODE_FOLDERS = ("raft", "storage", "broker")
 CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/queue",
         "broker/session", "broker/selector", "broker/catalog", "broker/amqp10_codec",
-        "broker/mqtt_codec", "broker/stomp_codec", "broker/protocols/mqtt/state", "broker/log",
+        "broker/protocols/mqtt/codec", "broker/protocols/stomp/codec",
+        "broker/protocols/mqtt/state", "broker/log",
         "broker/protocols/stream_protocol/codec", "broker/protocols/kafka/codec",
         "broker/protocols/kafka/groups", "broker/records")
 # Subfolders that are libraries of their own, and so have a row in the include table.
 NESTED_LIBRARIES = ("storage/checksum",
+                    "broker/protocols/mqtt/codec", "broker/protocols/stomp/codec",
                     "broker/inspect/node", "broker/protocols/mqtt/state",
                     "broker/protocols/mqtt/session", "broker/protocols/stream_protocol/codec",
                     "broker/protocols/kafka/codec", "broker/protocols/kafka/groups")

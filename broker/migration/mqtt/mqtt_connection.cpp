@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "broker/mqtt_codec/encode.h"
+#include "broker/protocols/mqtt/codec/encode.h"
 
 namespace warren::migration {
 

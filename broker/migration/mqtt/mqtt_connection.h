@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "broker/amqp_client/basic_connection.h"
-#include "broker/mqtt_codec/decode.h"
+#include "broker/protocols/mqtt/codec/decode.h"
 
 namespace warren::migration {
 

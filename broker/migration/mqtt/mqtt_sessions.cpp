@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <set>
 
-#include "broker/mqtt_codec/delivery_converter.h"
-#include "broker/mqtt_codec/publish_converter.h"
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/delivery_converter.h"
+#include "broker/protocols/mqtt/codec/publish_converter.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 
 namespace warren::migration {
 

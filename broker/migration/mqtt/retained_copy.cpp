@@ -8,8 +8,8 @@
 #include "broker/base/utf8.h"
 #include "broker/migration/mqtt/mqtt_sessions.h"
 #include "broker/migration/mqtt/retained_reader.h"
-#include "broker/mqtt_codec/encode.h"
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/encode.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 
 namespace warren::migration {
 

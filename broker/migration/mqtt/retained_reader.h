@@ -6,7 +6,7 @@
 #include <string>
 
 #include "broker/migration/types.h"
-#include "broker/mqtt_codec/packets.h"
+#include "broker/protocols/mqtt/codec/packets.h"
 
 namespace warren::migration {
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 #include "broker/runtime/system_clock.h"
 
 namespace warren::migration {

@@ -12,7 +12,7 @@
 
 #include "broker/migration/mqtt/mqtt_connection.h"
 #include "broker/migration/mqtt/mqtt_sessions.h"
-#include "broker/mqtt_codec/publish_converter.h"
+#include "broker/protocols/mqtt/codec/publish_converter.h"
 #include "broker/shovel/transfer_end.h"
 
 namespace warren::migration {

@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 
-#include "broker/mqtt_codec/decode.h"
-#include "broker/mqtt_codec/encode.h"
 #include "broker/perf/protocols/callback_client.h"
+#include "broker/protocols/mqtt/codec/decode.h"
+#include "broker/protocols/mqtt/codec/encode.h"
 
 namespace warren::perf {
 

@@ -7,7 +7,7 @@
 
 #include "broker/perf/connection_options.h"
 #include "broker/perf/protocols/callback_client.h"
-#include "broker/stomp_codec/frame.h"
+#include "broker/protocols/stomp/codec/frame.h"
 
 namespace warren::perf {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "broker/mqtt_codec/packets.h"
+#include "broker/protocols/mqtt/codec/packets.h"
 #include "broker/protocols/mqtt/output.h"
 #include "broker/protocols/mqtt/pending_filters.h"
 #include "broker/protocols/mqtt/session/mqtt_session.h"

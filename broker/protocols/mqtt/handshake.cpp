@@ -5,10 +5,10 @@
 #include <functional>
 #include <utility>
 
-#include "broker/mqtt_codec/encode.h"
-#include "broker/mqtt_codec/properties.h"
-#include "broker/mqtt_codec/publish_converter.h"
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/encode.h"
+#include "broker/protocols/mqtt/codec/properties.h"
+#include "broker/protocols/mqtt/codec/publish_converter.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 #include "broker/protocols/mqtt/login_rules.h"
 #include "broker/protocols/mqtt/session/will.h"
 #include "broker/runtime/log.h"

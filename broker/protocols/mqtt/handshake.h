@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
-#include "broker/mqtt_codec/decode.h"
 #include "broker/net/connection_set.h"
+#include "broker/protocols/mqtt/codec/decode.h"
 #include "broker/protocols/mqtt/connection_context.h"
 #include "broker/protocols/mqtt/session_permissions.h"
 #include "broker/protocols/mqtt/will_permission.h"

@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "broker/mqtt_codec/packets.h"
+#include "broker/protocols/mqtt/codec/packets.h"
 
 namespace warren::mqtt {
 

@@ -4,7 +4,7 @@
 
 #include "broker/auth/credentials.h"
 #include "broker/catalog/parameter_book.h"
-#include "broker/mqtt_codec/packets.h"
+#include "broker/protocols/mqtt/codec/packets.h"
 #include "broker/protocols/mqtt/settings.h"
 
 namespace warren::mqtt {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 
 namespace warren::mqtt {
 

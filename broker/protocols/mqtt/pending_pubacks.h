@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "broker/base/fifo.h"
-#include "broker/mqtt_codec/packets.h"
+#include "broker/protocols/mqtt/codec/packets.h"
 #include "broker/service/message.h"
 
 namespace warren::mqtt {

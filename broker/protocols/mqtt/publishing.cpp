@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "broker/mqtt_codec/encode.h"
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/encode.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 #include "broker/service/client_description.h"
 
 namespace warren::mqtt {

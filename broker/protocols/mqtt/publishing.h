@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
-#include "broker/mqtt_codec/decode.h"
-#include "broker/mqtt_codec/publish_converter.h"
 #include "broker/protocols/common/unused_delivery_sink.h"
+#include "broker/protocols/mqtt/codec/decode.h"
+#include "broker/protocols/mqtt/codec/publish_converter.h"
 #include "broker/protocols/mqtt/connection_context.h"
 #include "broker/protocols/mqtt/inbound_aliases.h"
 #include "broker/protocols/mqtt/pending_pubacks.h"

@@ -8,9 +8,9 @@
 #include <string>
 #include <string_view>
 
+#include "broker/protocols/stomp/codec/message_headers.h"
 #include "broker/protocols/stomp/connection_context.h"
 #include "broker/service/channel.h"
-#include "broker/stomp_codec/message_headers.h"
 
 namespace warren::stomp {
 

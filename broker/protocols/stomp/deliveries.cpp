@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "broker/stomp_codec/destination.h"
+#include "broker/protocols/stomp/codec/destination.h"
 
 namespace warren::stomp {
 

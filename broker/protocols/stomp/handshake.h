@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "broker/protocols/stomp/codec/negotiation.h"
 #include "broker/protocols/stomp/connection_context.h"
-#include "broker/stomp_codec/negotiation.h"
 
 namespace warren::stomp {
 

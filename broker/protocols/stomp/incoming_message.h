@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 
+#include "broker/protocols/stomp/codec/frame.h"
 #include "broker/protocols/stomp/settings.h"
 #include "broker/service/publish/publisher.h"
-#include "broker/stomp_codec/frame.h"
 
 namespace warren::stomp {
 

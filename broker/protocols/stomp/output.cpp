@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "broker/base/utf8.h"
-#include "broker/stomp_codec/negotiation.h"
+#include "broker/protocols/stomp/codec/negotiation.h"
 
 namespace warren::stomp {
 

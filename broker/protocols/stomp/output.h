@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "broker/protocols/common/bounded_output.h"
+#include "broker/protocols/stomp/codec/frame.h"
 #include "broker/protocols/stomp/settings.h"
 #include "broker/service/client.h"
-#include "broker/stomp_codec/frame.h"
 
 namespace warren::stomp {
 

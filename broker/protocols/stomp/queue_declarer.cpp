@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "broker/stomp_codec/arguments.h"
+#include "broker/protocols/stomp/codec/arguments.h"
 
 namespace warren::stomp {
 

@@ -7,9 +7,9 @@
 #include <set>
 #include <string>
 
+#include "broker/protocols/stomp/codec/destination.h"
 #include "broker/protocols/stomp/connection_context.h"
 #include "broker/service/channel.h"
-#include "broker/stomp_codec/destination.h"
 
 namespace warren::stomp {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "broker/stomp_codec/message_headers.h"
+#include "broker/protocols/stomp/codec/message_headers.h"
 
 namespace warren::stomp {
 

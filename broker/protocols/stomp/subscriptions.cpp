@@ -6,7 +6,7 @@
 #include "broker/amqp_codec/wire.h"
 #include "broker/base/utf8.h"
 #include "broker/catalog/arguments.h"
-#include "broker/stomp_codec/arguments.h"
+#include "broker/protocols/stomp/codec/arguments.h"
 
 namespace warren::stomp {
 

@@ -6,10 +6,10 @@
 #include "broker/amqp10_codec/message_encoder.h"
 #include "broker/amqp10_codec/sections.h"
 #include "broker/base/check.h"
-#include "broker/mqtt_codec/decode.h"
-#include "broker/mqtt_codec/delivery_converter.h"
-#include "broker/mqtt_codec/encode.h"
-#include "broker/mqtt_codec/publish_converter.h"
+#include "broker/protocols/mqtt/codec/decode.h"
+#include "broker/protocols/mqtt/codec/delivery_converter.h"
+#include "broker/protocols/mqtt/codec/encode.h"
+#include "broker/protocols/mqtt/codec/publish_converter.h"
 
 using namespace warren;
 using namespace warren::mqtt;

@@ -8,9 +8,9 @@
 #include "broker/amqp_codec/properties.h"
 #include "broker/base/check.h"
 #include "broker/base/utf8.h"
-#include "broker/stomp_codec/arguments.h"
-#include "broker/stomp_codec/message_headers.h"
-#include "broker/stomp_codec/negotiation.h"
+#include "broker/protocols/stomp/codec/arguments.h"
+#include "broker/protocols/stomp/codec/message_headers.h"
+#include "broker/protocols/stomp/codec/negotiation.h"
 
 using namespace warren;
 using namespace warren::stomp;

@@ -1,9 +1,9 @@
 #include "broker/protocols/http/mqtt/topic_access.h"
 
 #include "broker/config/settings.h"
-#include "broker/mqtt_codec/topic.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/visibility.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 
 namespace warren::http {
 

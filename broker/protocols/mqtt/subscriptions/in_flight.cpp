@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "broker/mqtt_codec/encode.h"
+#include "broker/protocols/mqtt/codec/encode.h"
 #include "broker/routing/hash.h"
 
 namespace warren::mqtt {

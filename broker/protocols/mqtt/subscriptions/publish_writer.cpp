@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/mqtt_codec/encode.h"
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/encode.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 
 namespace warren::mqtt {
 

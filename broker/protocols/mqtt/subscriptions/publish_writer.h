@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/mqtt_codec/delivery_converter.h"
+#include "broker/protocols/mqtt/codec/delivery_converter.h"
 #include "broker/protocols/mqtt/connection_context.h"
 
 namespace warren::mqtt {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "broker/amqp_codec/table.h"
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 #include "broker/protocols/mqtt/session/mqtt_queues.h"
 #include "broker/routing/topic_table.h"
 #include "broker/service/topology/arguments.h"

@@ -8,7 +8,7 @@
 
 #include "broker/amqp_codec/types.h"
 #include "broker/catalog/definitions.h"
-#include "broker/mqtt_codec/packets.h"
+#include "broker/protocols/mqtt/codec/packets.h"
 
 namespace warren::mqtt {
 

@@ -7,8 +7,8 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/level_4_features.h"
-#include "broker/mqtt_codec/encode.h"
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/encode.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 #include "broker/protocols/mqtt/session/mqtt_queues.h"
 #include "broker/runtime/log.h"
 #include "broker/service/topology/arguments.h"

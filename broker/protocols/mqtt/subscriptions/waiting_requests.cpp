@@ -5,7 +5,7 @@
 #include <unordered_set>
 #include <utility>
 
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 
 namespace warren::mqtt {
 

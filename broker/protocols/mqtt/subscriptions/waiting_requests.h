@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "broker/base/fifo.h"
-#include "broker/mqtt_codec/packets.h"
+#include "broker/protocols/mqtt/codec/packets.h"
 
 namespace warren::mqtt {
 

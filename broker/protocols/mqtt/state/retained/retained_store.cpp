@@ -2,7 +2,7 @@
 
 #include "broker/base/check.h"
 #include "broker/base/mqtt_slice.h"
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 #include "broker/protocols/mqtt/state/retained/topic_search.h"
 #include "broker/queue/enqueue.h"
 #include "broker/queue/state/body_references.h"

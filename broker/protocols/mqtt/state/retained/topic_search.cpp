@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 
 namespace warren::mqtt {
 

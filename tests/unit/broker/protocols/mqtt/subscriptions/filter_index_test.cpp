@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <algorithm>
 
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 #include "broker/protocols/mqtt/subscriptions/subscription.h"
 
 namespace warren::mqtt {

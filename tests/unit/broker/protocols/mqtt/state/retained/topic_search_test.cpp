@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/codec/topic.h"
 
 namespace warren::mqtt {
 namespace {
