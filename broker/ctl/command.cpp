@@ -47,7 +47,7 @@ std::span<const Subject> subjects() {
       {"Messages", message_commands(), {}},
       {"Streams", stream_commands(), {ctl, streams}},
       {"Stream clients", stream_listing_commands(), {ctl, diagnostics, streams}},
-      {"Topics and their consumer groups", topic_commands(), {}},
+      {"Topics and their consumer groups", kafka_commands(), {}},
       {"Client sessions", stored_session_commands(), {}},
       {"Retained messages", retained_commands(), {}},
       {"Connections", connection_commands(), {ctl}},

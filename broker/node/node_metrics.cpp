@@ -8,10 +8,10 @@
 
 #include "broker/inspect/node/ages/age_queries.h"
 #include "broker/node/metrics/age_readings.h"
+#include "broker/node/metrics/kafka_readings.h"
 #include "broker/node/metrics/link_readings.h"
 #include "broker/node/metrics/scrape_login.h"
 #include "broker/node/metrics/stream_readings.h"
-#include "broker/node/metrics/topic_readings.h"
 #include "broker/protocols/prometheus/server.h"
 #include "broker/protocols/prometheus/socket_calls.h"
 #include "broker/runtime/log.h"
@@ -330,7 +330,7 @@ void NodeMetrics::read(const prometheus::Scrape& scrape, std::function<void(Read
   if (scrape.wants_totals())
     done = adding_link_readings(parts_.settings, parts_.inspector, std::move(done));
   if (contexts_ != nullptr)
-    done = adding_topic_readings(
+    done = adding_kafka_readings(
         scrape, {parts_.settings, contexts_->all().front(), parts_.inspector, parts_.worker},
         std::move(done));
   if (lanes_ != nullptr) {

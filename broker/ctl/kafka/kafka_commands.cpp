@@ -163,7 +163,7 @@ constexpr auto kafka_command_table = std::to_array<Command>({
 
 }  // namespace
 
-std::span<const Command> topic_commands() {
+std::span<const Command> kafka_commands() {
   return kafka_command_table;
 }
 

@@ -16,7 +16,7 @@
 
 namespace warren::http {
 
-struct TopicGroupSurvey;
+struct KafkaGroupSurvey;
 
 struct ApiState {
   SessionStore sessions;
@@ -27,7 +27,7 @@ struct ApiState {
   RecentOperations audited;
   // The uploads of restored messages, each with the number of requests that have added to it.
   std::map<std::uint64_t, std::uint64_t> restore_uploads;
-  std::shared_ptr<const TopicGroupSurvey> topic_groups;  // the diagnosis's latest; may be null
+  std::shared_ptr<const KafkaGroupSurvey> kafka_groups;  // the diagnosis's latest; may be null
 };
 
 }  // namespace warren::http

@@ -110,9 +110,9 @@ std::span<const Route> retained_routes();
 std::span<const Route> stored_session_routes();
 
 // kafka/
-std::span<const Route> topic_routes();
-std::span<const Route> topic_group_routes();
-std::span<const Route> topic_group_change_routes();
+std::span<const Route> kafka_topic_routes();
+std::span<const Route> kafka_group_routes();
+std::span<const Route> kafka_group_change_routes();
 
 // balance/
 std::span<const Route> rebalance_routes();

@@ -17,7 +17,7 @@ void add_node_families(Page& page, const Readings& readings);
 void add_queue_families(Page& page, const Readings& readings);
 void add_age_families(Page& page, const Readings& readings);
 void add_stream_families(Page& page, const Readings& readings);
-void add_topic_families(Page& page, const Readings& readings);
+void add_kafka_families(Page& page, const Readings& readings);
 void add_cleaner_families(Page& page, const Readings& readings);
 void add_retained_families(Page& page, const Readings& readings);
 void add_control_families(Page& page, const Readings& readings);
@@ -32,7 +32,7 @@ inline void add_families(Page& page, const Readings& readings) {
   add_queue_families(page, readings);
   add_age_families(page, readings);
   add_stream_families(page, readings);
-  add_topic_families(page, readings);
+  add_kafka_families(page, readings);
   add_cleaner_families(page, readings);
   add_retained_families(page, readings);
   add_control_families(page, readings);

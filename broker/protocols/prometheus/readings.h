@@ -139,24 +139,23 @@ struct StreamReadings {
   bool is_complete = true;              // false: the leader of some stream did not answer
 };
 
-// A consumer group of topics.
-struct TopicGroup {
+struct KafkaGroup {
   std::string vhost, name;
   std::uint64_t members = 0, rebalancing_ms = 0;
 };
 
-struct TopicGroupLag {
+struct KafkaGroupLag {
   std::string vhost, group, topic;
   std::uint64_t records = 0;
 };
 
 // Of the partitions that this node leads, and of the groups that it coordinates.
-struct TopicReadings {
+struct KafkaReadings {
   std::uint64_t topics = 0, partitions = 0, unknown_lags = 0;
-  std::vector<TopicGroup> groups;
+  std::vector<KafkaGroup> groups;
   // The worst first.
-  std::vector<TopicGroupLag> lags, behind;
-  std::vector<TopicGroup> rebalancing;
+  std::vector<KafkaGroupLag> lags, behind;
+  std::vector<KafkaGroup> rebalancing;
 };
 
 // Of the links that this node owns.
@@ -180,7 +179,7 @@ struct Readings {
   std::uint64_t ignored_acks = 0;
   ClientReadings clients;
   StreamReadings streams;
-  TopicReadings topics;
+  KafkaReadings kafka;
   FederationReadings federation;
   metrics::CleanerReading cleaner;
   std::vector<RetainedReading> retained;

@@ -15,7 +15,7 @@
 #include "broker/protocols/http/admin/federation_links.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/cluster/node_control.h"
-#include "broker/protocols/http/cluster/topic_problems.h"
+#include "broker/protocols/http/kafka/group_survey.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/router.h"
 #include "broker/protocols/http/routes.h"
@@ -105,7 +105,7 @@ awaitable<inspect::Observations> observe(Context& context, const Request& reques
 // Like the health checks, it tells every user about outages. Only monitors see a node's figures.
 awaitable<Response> get_problems(Context& context, Request request) {
   std::vector<inspect::Problem> problems = find_problems(co_await observe(context, request));
-  for (inspect::Problem& problem : co_await topic_group_problems(context, request))
+  for (inspect::Problem& problem : co_await kafka_group_problems(context, request))
     problems.push_back(std::move(problem));
   json::array rows;
   for (const inspect::Problem& problem : problems) {

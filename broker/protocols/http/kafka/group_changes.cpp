@@ -298,7 +298,7 @@ awaitable<Response> delete_kafka_group(Context& context, Request request) {
 
 }  // namespace
 
-std::span<const Route> topic_group_change_routes() {
+std::span<const Route> kafka_group_change_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"POST", "warren/kafka/groups/:vhost/:group/reset", reset_kafka_group, Access::vhost},
       {"DELETE", "warren/kafka/groups/:vhost/:group", delete_kafka_group, Access::vhost},

@@ -7,7 +7,6 @@
 #include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/catalog_change.h"
-#include "broker/protocols/http/cluster/topic_problems.h"
 #include "broker/protocols/http/visibility.h"
 #include "broker/protocols/kafka/coordinator/group_admin.h"
 #include "broker/protocols/kafka/monitoring/enabled_nodes.h"
@@ -41,7 +40,7 @@ awaitable<std::vector<inspect::LogState>> partition_states(Context& context,
   return collect<inspect::LogState>(context.inspector, std::move(scope));
 }
 
-awaitable<std::expected<TopicGroupSurvey, Response>> survey_groups(Context& context,
+awaitable<std::expected<KafkaGroupSurvey, Response>> survey_groups(Context& context,
                                                                    std::optional<std::string> vhost,
                                                                    kafka::GroupDetail detail) {
   const auto node = group_service(context);
@@ -61,7 +60,7 @@ awaitable<std::expected<TopicGroupSurvey, Response>> survey_groups(Context& cont
       offsets += group.offsets.size();
     const Milliseconds reuse(
         std::min(offsets / group_offsets_per_ms_of_reuse, max_group_survey_reuse_ms));
-    return TopicGroupSurvey{kafka::summarize_groups(std::move(listing->groups), states),
+    return KafkaGroupSurvey{kafka::summarize_groups(std::move(listing->groups), states),
                             listing->is_complete, runtime::boot_now() + reuse};
   });
 }
@@ -79,17 +78,17 @@ awaitable<std::expected<std::optional<kafka::GroupDescription>, Response>> group
 }
 
 // A group whose leader does not answer is left out, because the missing quorum is a problem itself.
-awaitable<std::vector<inspect::Problem>> topic_group_problems(Context& context,
+awaitable<std::vector<inspect::Problem>> kafka_group_problems(Context& context,
                                                               const Request& request) {
   const auto catalog = context.catalog();
   if (!catalog || !kafka::is_enabled_on_any_node(*catalog))
     co_return std::vector<inspect::Problem>();
-  std::shared_ptr<const TopicGroupSurvey> survey = context.state->topic_groups;
+  std::shared_ptr<const KafkaGroupSurvey> survey = context.state->kafka_groups;
   if (!survey || runtime::boot_now() >= survey->valid_until) {
     auto fresh = co_await survey_groups(context, std::nullopt, {.offsets = true});
     if (!fresh) co_return std::vector<inspect::Problem>();
-    survey = std::make_shared<const TopicGroupSurvey>(*std::move(fresh));
-    context.state->topic_groups = survey;
+    survey = std::make_shared<const KafkaGroupSurvey>(*std::move(fresh));
+    context.state->kafka_groups = survey;
   }
   co_return co_await aside(context.inspector, [&] {
     std::vector<const kafka::GroupSummary*> visible;

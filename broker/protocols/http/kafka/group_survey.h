@@ -10,13 +10,14 @@
 #include <vector>
 
 #include "broker/base/clock.h"
+#include "broker/inspect/problems.h"
 #include "broker/protocols/http/context.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/kafka/monitoring/group_lag.h"
 
 namespace warren::http {
 
-struct TopicGroupSurvey {
+struct KafkaGroupSurvey {
   std::vector<kafka::GroupSummary> groups;  // by vhost and name
   bool is_complete = true;                  // false: a leader of groups did not answer
   BootTime valid_until{};                   // for the diagnosis, which reuses it
@@ -31,11 +32,16 @@ boost::asio::awaitable<std::vector<inspect::LogState>> partition_states(
     Context& context, std::vector<QueueId> streams);
 
 // Without `detail.offsets`, no group has a lag.
-boost::asio::awaitable<std::expected<TopicGroupSurvey, Response>> survey_groups(
+boost::asio::awaitable<std::expected<KafkaGroupSurvey, Response>> survey_groups(
     Context& context, std::optional<std::string> vhost, kafka::GroupDetail detail);
 
 // With members and offsets; nothing if there is no such group. Errors: 400, 404 and 503.
 boost::asio::awaitable<std::expected<std::optional<kafka::GroupDescription>, Response>>
 group_in_path(Context& context, const Request& request);
+
+// Only warnings, and only about the vhosts that the user may look into. With many offsets, the
+// result may be up to ten seconds old.
+boost::asio::awaitable<std::vector<inspect::Problem>> kafka_group_problems(Context& context,
+                                                                           const Request& request);
 
 }  // namespace warren::http

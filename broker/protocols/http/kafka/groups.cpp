@@ -225,7 +225,7 @@ awaitable<Response> get_kafka_offsets(Context& context, Request request) {
 
 }  // namespace
 
-std::span<const Route> topic_group_routes() {
+std::span<const Route> kafka_group_routes() {
   using enum Access;
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "warren/kafka/groups", get_kafka_groups, login},

@@ -186,7 +186,7 @@ awaitable<Response> get_kafka_status(Context& context, Request request) {
 
 }  // namespace
 
-std::span<const Route> topic_routes() {
+std::span<const Route> kafka_topic_routes() {
   using enum Access;
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "warren/kafka", get_kafka_status, login},

@@ -1,4 +1,4 @@
-// Adds the topics and their consumer groups to the readings of a scrape. The source is in kafka/.
+// Adds Kafka's topics and consumer groups to the readings of a scrape.
 // Runs on the reactor for listings.
 #pragma once
 
@@ -13,7 +13,7 @@
 namespace warren {
 
 // The references outlive the scrape.
-struct TopicSources {
+struct KafkaSources {
   const config::Settings& settings;
   std::shared_ptr<service::ReactorContext> service;
   inspect::Inspector& inspector;
@@ -21,7 +21,7 @@ struct TopicSources {
 };
 
 // The result needs Readings::groups. It waits at most two seconds for other nodes.
-ReadingsDone adding_topic_readings(const prometheus::Scrape& scrape, const TopicSources& sources,
+ReadingsDone adding_kafka_readings(const prometheus::Scrape& scrape, const KafkaSources& sources,
                                    ReadingsDone done);
 
 }  // namespace warren

@@ -1,4 +1,4 @@
-#include "broker/node/metrics/topic_readings.h"
+#include "broker/node/metrics/kafka_readings.h"
 
 #include <algorithm>
 #include <functional>
@@ -19,9 +19,9 @@ namespace {
 constexpr Milliseconds group_reading_time{1000};
 
 // One scrape's steps. Each group and each partition counts on the node that leads its Raft group.
-class TopicRound : public std::enable_shared_from_this<TopicRound> {
+class KafkaRound : public std::enable_shared_from_this<KafkaRound> {
  public:
-  TopicRound(prometheus::Scrape scrape, TopicSources sources, prometheus::Readings readings,
+  KafkaRound(prometheus::Scrape scrape, KafkaSources sources, prometheus::Readings readings,
              ReadingsDone done)
       : scrape_(std::move(scrape)),
         sources_(std::move(sources)),
@@ -37,12 +37,12 @@ class TopicRound : public std::enable_shared_from_this<TopicRound> {
   void finish();
 
   const prometheus::Scrape scrape_;
-  const TopicSources sources_;
+  const KafkaSources sources_;
   prometheus::Readings readings_;
   const ReadingsDone done_;
 };
 
-void TopicRound::begin() {
+void KafkaRound::begin() {
   std::vector<GroupId> led;  // sorted, as the readings are
   for (const prometheus::GroupReading& group : readings_.groups)
     if (group.leads) led.push_back(group.id);
@@ -58,16 +58,16 @@ void TopicRound::begin() {
   });
 }
 
-void TopicRound::count_partitions(const std::vector<GroupId>& led) {
+void KafkaRound::count_partitions(const std::vector<GroupId>& led) {
   for (const catalog::Topic& topic : catalog::list_topics(*readings_.catalog)) {
-    if (std::ranges::binary_search(led, topic.first_stream().group)) ++readings_.topics.topics;
+    if (std::ranges::binary_search(led, topic.first_stream().group)) ++readings_.kafka.topics;
     for (const catalog::QueueInfo* stream : topic.streams())
-      if (std::ranges::binary_search(led, stream->group)) ++readings_.topics.partitions;
+      if (std::ranges::binary_search(led, stream->group)) ++readings_.kafka.partitions;
   }
 }
 
-void TopicRound::ask_ends(Result<kafka::GroupListing> listing) {
-  if (!listing || !listing->is_complete) ++readings_.topics.unknown_lags;
+void KafkaRound::ask_ends(Result<kafka::GroupListing> listing) {
+  if (!listing || !listing->is_complete) ++readings_.kafka.unknown_lags;
   if (!listing) return finish();
   std::erase_if(listing->groups, [this](const kafka::GroupDescription& group) {
     return !scrape_.wants_vhost(group.vhost);
@@ -84,14 +84,14 @@ void TopicRound::ask_ends(Result<kafka::GroupListing> listing) {
   sources_.inspector.collect(scope, inspect::Done<inspect::LogState>(std::move(add)));
 }
 
-void TopicRound::add_group(const kafka::GroupSummary& summary) {
-  prometheus::TopicReadings& topics = readings_.topics;
+void KafkaRound::add_group(const kafka::GroupSummary& summary) {
+  prometheus::KafkaReadings& topics = readings_.kafka;
   const kafka::GroupDescription& group = summary.group;
   topics.groups.push_back({group.vhost, group.name, group.member_count, group.rebalancing_ms});
   if (kafka::keeps_rebalancing(group, sources_.settings.kafka_reported_rebalancing))
     topics.rebalancing.push_back(topics.groups.back());
   for (const kafka::TopicLag& lag : summary.lags) {
-    const prometheus::TopicGroupLag row{group.vhost, group.name, lag.topic, lag.records};
+    const prometheus::KafkaGroupLag row{group.vhost, group.name, lag.topic, lag.records};
     if (lag.is_behind) topics.behind.push_back(row);
     if (lag.is_known)
       topics.lags.push_back(row);
@@ -100,27 +100,27 @@ void TopicRound::add_group(const kafka::GroupSummary& summary) {
   }
 }
 
-void TopicRound::finish() {
-  prometheus::TopicReadings& topics = readings_.topics;
-  const auto lags_more = [](const prometheus::TopicGroupLag& a,
-                            const prometheus::TopicGroupLag& b) {
+void KafkaRound::finish() {
+  prometheus::KafkaReadings& topics = readings_.kafka;
+  const auto lags_more = [](const prometheus::KafkaGroupLag& a,
+                            const prometheus::KafkaGroupLag& b) {
     return std::tie(b.records, a.vhost, a.group, a.topic) <
            std::tie(a.records, b.vhost, b.group, b.topic);
   };
   std::ranges::sort(topics.lags, lags_more);
   std::ranges::sort(topics.behind, lags_more);
-  std::ranges::sort(topics.rebalancing, std::greater(), &prometheus::TopicGroup::rebalancing_ms);
+  std::ranges::sort(topics.rebalancing, std::greater(), &prometheus::KafkaGroup::rebalancing_ms);
   done_(std::move(readings_));
 }
 
 }  // namespace
 
-ReadingsDone adding_topic_readings(const prometheus::Scrape& scrape, const TopicSources& sources,
+ReadingsDone adding_kafka_readings(const prometheus::Scrape& scrape, const KafkaSources& sources,
                                    ReadingsDone done) {
   if (!scrape.wants("kafka_group_metrics")) return done;
   return [scrape, sources, done = std::move(done)](prometheus::Readings readings) {
     if (!kafka::is_enabled_on_any_node(*readings.catalog)) return done(std::move(readings));
-    std::make_shared<TopicRound>(scrape, sources, std::move(readings), done)->begin();
+    std::make_shared<KafkaRound>(scrape, sources, std::move(readings), done)->begin();
   };
 }
 

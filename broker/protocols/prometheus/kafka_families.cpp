@@ -14,14 +14,14 @@ namespace {
 // Bounds the series of the aggregated view. The other views have all groups.
 constexpr std::size_t max_aggregated_group_lags = 200;
 
-void write_group_lag(Text& text, const TopicGroupLag& lag) {
+void write_group_lag(Text& text, const KafkaGroupLag& lag) {
   text.label("vhost", lag.vhost)
       .label("group", lag.group)
       .label("topic", lag.topic)
       .sample(static_cast<double>(lag.records));
 }
 
-void add_group_objects(Page& page, const TopicReadings& topics) {
+void add_group_objects(Page& page, const KafkaReadings& topics) {
   const std::size_t limit = page.scrape().lists_objects() ? SIZE_MAX : max_aggregated_group_lags;
   page.add_rows({"warren_kafka_group_lag", Type::gauge,
                  "Records of a topic after a Kafka group's committed offsets. The aggregated view "
@@ -31,26 +31,26 @@ void add_group_objects(Page& page, const TopicReadings& topics) {
                 });
   page.add_objects(
       topics.groups,
-      [](Text& text, const TopicGroup& group) {
+      [](Text& text, const KafkaGroup& group) {
         text.label("vhost", group.vhost).label("group", group.name);
       },
-      {Column<TopicGroup>{{"warren_kafka_group_members", Type::gauge, "Members of Kafka groups"},
-                          number<&TopicGroup::members, TopicGroup>}});
+      {Column<KafkaGroup>{{"warren_kafka_group_members", Type::gauge, "Members of Kafka groups"},
+                          number<&KafkaGroup::members, KafkaGroup>}});
 }
 
 // Without rows, each has one sample of 0, as for stuck consumers.
-void add_group_troubles(Page& page, const TopicReadings& topics) {
+void add_group_troubles(Page& page, const KafkaReadings& topics) {
   page.add_rows({"warren_kafka_group_behind_records", Type::gauge,
                  "Lag of the ten Kafka groups that are furthest behind in a topic"},
                 std::clamp<std::size_t>(topics.behind.size(), 1, max_named_queues),
                 [&rows = topics.behind](Text& text, std::size_t row) {
-                  write_group_lag(text, rows.empty() ? TopicGroupLag() : rows[row]);
+                  write_group_lag(text, rows.empty() ? KafkaGroupLag() : rows[row]);
                 });
   page.add_rows({"warren_kafka_group_rebalancing_seconds", Type::gauge,
                  "Time for which a Kafka group has kept rebalancing, for the ten worst groups"},
                 std::clamp<std::size_t>(topics.rebalancing.size(), 1, max_named_queues),
                 [&rows = topics.rebalancing](Text& text, std::size_t row) {
-                  const TopicGroup group = rows.empty() ? TopicGroup() : rows[row];
+                  const KafkaGroup group = rows.empty() ? KafkaGroup() : rows[row];
                   text.label("vhost", group.vhost)
                       .label("group", group.name)
                       .sample(static_cast<double>(group.rebalancing_ms) / 1000);
@@ -73,8 +73,8 @@ void add_kafka_responses(Page& page, const metrics::Totals& totals) {
 
 }  // namespace
 
-void add_topic_families(Page& page, const Readings& readings) {
-  const TopicReadings& topics = readings.topics;
+void add_kafka_families(Page& page, const Readings& readings) {
+  const KafkaReadings& topics = readings.kafka;
   if (page.begin_family("kafka_group_metrics")) add_group_objects(page, topics);
   if (!page.begin_totals()) return;
   page.add({"warren_kafka_topics", Type::gauge, "Topics whose first partition this node leads"},
