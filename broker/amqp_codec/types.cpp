@@ -154,15 +154,4 @@ bool equivalent(const FieldValue* a, const FieldValue* b) {
   return *a == *b;
 }
 
-std::string inequivalent_text(std::string_view argument, std::string_view resource,
-                              const FieldValue* received, const FieldValue* current) {
-  // RabbitMQ names the types only when one of the two is absent.
-  bool both = received != nullptr && current != nullptr;
-  auto side = [both](const FieldValue* value) {
-    return both ? fmt::format("'{}'", to_string(*value)) : describe(value);
-  };
-  return fmt::format("inequivalent arg '{}' for {}: received {} but current is {}", argument,
-                     resource, side(received), side(current));
-}
-
 }  // namespace warren::amqp

@@ -138,9 +138,4 @@ std::string describe(const FieldValue* value);
 // the rest by type and value. nullptr means absent, and equals only absent.
 bool equivalent(const FieldValue* a, const FieldValue* b);
 
-// RabbitMQ's 406 text: "inequivalent arg 'x-expires' for queue 'q' in vhost '/': received … but
-// current is …". `resource` is "queue 'q' in vhost '/'". nullptr means absent.
-std::string inequivalent_text(std::string_view argument, std::string_view resource,
-                              const FieldValue* received, const FieldValue* current);
-
 }  // namespace warren::amqp

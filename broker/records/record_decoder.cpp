@@ -108,10 +108,4 @@ void RecordDecoder::wrap(std::string_view record, std::optional<std::string_view
   amqp10::Writer(payload_).descriptor(Descriptor::data).binary(record);
 }
 
-std::optional<std::string_view> annotated_filter_value(std::string_view record) {
-  const auto sections = amqp10::decode_sections(record);
-  if (!sections) return std::nullopt;
-  return text_or_binary(sections->message_annotations.find(filter_value_key));
-}
-
 }  // namespace warren::records

@@ -26,7 +26,4 @@ struct RowView {
   std::uint32_t records = 1;  // log::Row::records
 };
 
-// The annotation x-stream-filter-value of a record of the stream protocol.
-std::optional<std::string_view> annotated_filter_value(std::string_view record);
-
 }  // namespace warren::records

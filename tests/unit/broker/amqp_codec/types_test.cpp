@@ -101,17 +101,10 @@ TEST(FieldValue, AbsentEqualsOnlyAbsent) {
   EXPECT_FALSE(equivalent(nullptr, &value));
 }
 
-TEST(InequivalentText, NamesTheTypeWhenOneSideIsAbsent) {
+TEST(FieldValue, ADescriptionHasTheValueAndItsType) {
   FieldValue two = std::int64_t{2};
-  EXPECT_EQ(inequivalent_text("x-message-ttl", "queue 'q' in vhost '/'", &two, nullptr),
-            "inequivalent arg 'x-message-ttl' for queue 'q' in vhost '/': received the value '2' "
-            "of type 'long' but current is none");
-}
-
-TEST(InequivalentText, GivesBareValuesWhenBothAreThere) {
-  FieldValue two = std::int64_t{2}, one = std::int64_t{1};
-  EXPECT_EQ(inequivalent_text("x", "queue 'q' in vhost '/'", &two, &one),
-            "inequivalent arg 'x' for queue 'q' in vhost '/': received '2' but current is '1'");
+  EXPECT_EQ(describe(&two), "the value '2' of type 'long'");
+  EXPECT_EQ(describe(nullptr), "none");
 }
 
 }  // namespace

@@ -84,7 +84,11 @@ TEST(RecordDecoder, AMessageWithoutABodyKeepsItsProperties) {
 TEST(RecordDecoder, TheEntrysFilterValueBecomesAHeaderAndAnAnnotation) {
   RecordDecoder decoder({.stream = "events", .user = "bob"});
   const std::string annotated = record_for(decoder.decode(sample_record(), "old"));
-  EXPECT_EQ(annotated_filter_value(annotated), "old");
+  EXPECT_EQ(amqp10::decode_sections(annotated)
+                .value()
+                .message_annotations.find("x-stream-filter-value")
+                .as_text(),
+            "old");
   EXPECT_EQ(filter_value_of(decoder.decode(annotated, std::nullopt).properties), "old");
   const RecordView view = decoder.decode(annotated, "new");
   EXPECT_EQ(filter_value_of(view.properties), "new");
