@@ -15,7 +15,8 @@ std::string names_of(const std::set<NodeId>& nodes, const catalog::Roster& roste
   std::vector<std::string> names;
   for (const NodeId id : nodes) {
     const catalog::NodeInfo* node = roster.node(id);
-    names.push_back(node != nullptr ? node->name : "a removed node");
+    const char* unknown = id <= roster.last_node ? "a removed node" : "a recently added node";
+    names.push_back(node != nullptr ? node->name : unknown);
   }
   return fmt::format("{}", fmt::join(names, ", "));
 }

@@ -59,9 +59,9 @@ void answer_inventory_queries(peers::Wire& wire, const Lanes& lanes, std::uint64
 }
 
 void collect_inventory(peers::Wire& wire, const Lanes& lanes, std::uint64_t cluster_id,
-                       InventoryDone done) {
+                       InventoryDone done, OlderCatalog older) {
   Lane& lane = lanes.of(catalog_group_id);
-  auto join = [&lane, &wire, cluster_id,
+  auto join = [&lane, &wire, cluster_id, older,
                done = std::move(done)](std::vector<proto::SurveyReply> replies) {
     const auto catalog = lane.catalog()->preview(lane.groups().unapplied(catalog_group_id));
     const NodeId last_known = catalog->roster().last_node;
@@ -86,6 +86,7 @@ void collect_inventory(peers::Wire& wire, const Lanes& lanes, std::uint64_t clus
         return refuse(
             node,
             " is running but does not report its replicas: upgrade it, or stop it if it hangs");
+    if (older == OlderCatalog::accepted) return done(inventory, catalog);
     if (const NodeId other = newer_catalog(inventory, reached.front()))
       return refuse(other, " has newer definitions than this node: run the command on that node");
     done(inventory, catalog);

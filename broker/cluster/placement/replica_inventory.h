@@ -2,6 +2,7 @@
 // a leader in any group. Any thread.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 
@@ -14,6 +15,10 @@ namespace warren::cluster {
 void answer_inventory_queries(peers::Wire& wire, const Lanes& lanes, std::uint64_t cluster_id,
                               NodeId self);
 
+// Whether it is an error that another node has newer definitions. A report can use older ones, and
+// a decision cannot.
+enum class OlderCatalog : std::uint8_t { refused, accepted };
+
 // `done` runs on the catalog's lane. The catalog passed to it reflects this node's whole log,
 // committed or not, because a node that starts without a quorum does not know the commit index. An
 // error means that the inventory would be misleading: a running node did not answer, or another
@@ -21,6 +26,6 @@ void answer_inventory_queries(peers::Wire& wire, const Lanes& lanes, std::uint64
 using InventoryDone =
     std::function<void(const Result<ReplicaInventory>&, std::shared_ptr<const catalog::Snapshot>)>;
 void collect_inventory(peers::Wire& wire, const Lanes& lanes, std::uint64_t cluster_id,
-                       InventoryDone done);
+                       InventoryDone done, OlderCatalog older = OlderCatalog::refused);
 
 }  // namespace warren::cluster

@@ -54,7 +54,8 @@ void QuorumWatch::look(const cluster::Lanes& lanes, std::uint64_t cluster_id, bo
         node_status.set_alarm(Alarm::no_quorum, text);
         if (logs && !text.empty())
           runtime::log_warning("{} {}", text, waiting_queues(*inventory, *catalog));
-      });
+      },
+      cluster::OlderCatalog::accepted);
 }
 
 }  // namespace warren

@@ -27,6 +27,11 @@ def newest_log(node):
     return max((node.data / "store").glob("*.log"))
 
 
+def copy_folder(node):
+    shutil.copytree(node.data, node.data.with_suffix(".copy"),
+                    ignore=shutil.ignore_patterns("*.socket", "warren-reserve"))
+
+
 def alarms(node):
     """Through the node's socket: without a quorum it may not know its users yet."""
     status = subprocess.check_output(
@@ -35,11 +40,8 @@ def alarms(node):
 
 
 def waits_without_a_quorum(node, abstaining):
-    """Only a node with the newest definitions reports this, and `node` may have been behind."""
-    reporting = wait_until(lambda: [one for one in (node, abstaining)
-                                    if "have no majority" in one.log()])[0]
-    wait_until(lambda: f"Replicas on {abstaining.name} do not vote" in alarms(reporting))
-    return reporting
+    node.says("have no majority")
+    wait_until(lambda: f"Replicas on {abstaining.name} do not vote" in alarms(node))
 
 
 def test_a_write_that_kill_cut_short_costs_no_vote_beside_a_lost_disk(fleet):
@@ -61,8 +63,8 @@ def test_a_log_cut_inside_synced_data_waits_and_says_for_what(fleet):
     one.kill()
     os.truncate(log, len(log.read_bytes().rstrip(PADDING)) // 2)
     two.start().says("has lost writes that were synced")
-    reporting = waits_without_a_quorum(three.start(), two)
-    assert f"Start {one.name} with the original disk" in alarms(reporting)
+    waits_without_a_quorum(three.start(), two)
+    assert f"Start {one.name} with the original disk" in alarms(three)
     assert one.start().ready().bodies("q") == "ab"
     wait_until(lambda: not alarms(three))
 
@@ -71,14 +73,23 @@ def test_a_copied_folder_does_not_elect_a_node_that_lacks_confirmed_messages(fle
     one, two, three = fleet.start(3, SECRET, GROUPS)
     publish(one, "a")
     two.kill()
-    shutil.copytree(three.kill().data, three.data.with_suffix(".copy"),
-                    ignore=shutil.ignore_patterns("*.socket", "warren-reserve"))
+    copy_folder(three.kill())
     three.start().ready()
     publish(one, "b")
     one.kill()
     three.restore().start().says("the store is a copy")
     waits_without_a_quorum(two.start(), three)
     assert one.start().ready().bodies("q") == "ab"
+
+
+def test_a_node_with_older_definitions_reports_the_missing_quorum(fleet):
+    one, two, three = fleet.start(3, SECRET, GROUPS)
+    two.kill()
+    one.ctl("add_vhost", "newer")
+    one.kill()
+    copy_folder(three.kill())
+    three.restore().start()
+    waits_without_a_quorum(two.start(), three)
 
 
 def test_a_peer_that_remembers_a_later_run_stops_a_restored_node_from_voting(fleet):
