@@ -208,7 +208,7 @@ struct Found {
   FirstUser first_user;
 };
 
-using Command = std::variant<
+using CommandVariant = std::variant<
     Found, DeclareExchange, DeleteExchange, DeclareQueue, DeleteQueue, Bind, Unbind, PutVhost,
     DeleteVhost, PutUser, DeleteUser, PutPermission, DeletePermission, RegisterNode, NodeDead,
     ForgetNode, DeclareHistory, PutPolicy, DeletePolicy, PutTopicPermission, DeleteTopicPermission,
@@ -218,6 +218,17 @@ using Command = std::variant<
     ClaimClientId, ReleaseClientId, RemoveQueueExpiry, PauseQueue, MoveQueue, CancelMove,
     SwitchQueue, DeclareSuperStream, CreateTopic, ExtendTopic, AlterTopic, DeleteTopic,
     ImportTopic>;
+
+// The special members are defined once, because they take seconds to compile.
+struct Command : CommandVariant {
+  using CommandVariant::CommandVariant;
+  Command();
+  Command(const Command& other);
+  Command(Command&& other) noexcept;
+  Command& operator=(const Command& other);
+  Command& operator=(Command&& other) noexcept;
+  ~Command();
+};
 
 struct Outcome {
   std::optional<Error> error;

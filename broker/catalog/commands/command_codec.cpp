@@ -25,7 +25,8 @@ template <std::size_t... kinds>
 constexpr std::array<Reader, sizeof...(kinds)> readers_of(std::index_sequence<kinds...>) {
   return {read_kind<kinds>...};
 }
-constexpr auto readers = readers_of(std::make_index_sequence<std::variant_size_v<Command>>());
+constexpr auto readers =
+    readers_of(std::make_index_sequence<std::variant_size_v<CommandVariant>>());
 
 std::unexpected<Error> malformed(const char* what) {
   return fail(ReplyCode::internal_error, std::string("malformed catalog ") + what);

@@ -2,13 +2,10 @@
 // thread runs the callback.
 #pragma once
 
-#include <boost/asio/associated_executor.hpp>
-#include <boost/asio/async_result.hpp>
 #include <boost/asio/awaitable.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -18,20 +15,23 @@
 
 namespace warren::http {
 
+// Resumes a suspended coroutine, and owns its frame until then.
+using Resume = std::move_only_function<void()>;
+
+// It is not a template, because each instance of Asio's operations is slow to compile.
+boost::asio::awaitable<void> await_resume_call(std::move_only_function<void(Resume)> start);
+
 // `start` receives a move-only callback, which may be called once from any thread.
 template <typename Value, typename Start>
 boost::asio::awaitable<Value> await_value(Start start) {
-  namespace asio = boost::asio;
-  co_return co_await asio::async_initiate<const asio::use_awaitable_t<>, void(Value)>(
-      [start = std::move(start)](auto handler) mutable {
-        const auto executor = asio::get_associated_executor(handler);
-        start([executor, handler = std::move(handler)](Value value) mutable {
-          asio::post(executor, [handler = std::move(handler), value = std::move(value)]() mutable {
-            std::move(handler)(std::move(value));
-          });
-        });
-      },
-      asio::use_awaitable);
+  std::optional<Value> result;
+  co_await await_resume_call([&](Resume resume) {
+    start([&result, resume = std::move(resume)](Value value) mutable {
+      result.emplace(std::move(value));
+      resume();
+    });
+  });
+  co_return *std::move(result);
 }
 
 // Wraps a move-only callback so that a std::function can hold it.

@@ -107,7 +107,7 @@ TEST(CommandCodec, EveryCommandComesBack) {
     EXPECT_EQ(back->index(), command.index());
     EXPECT_EQ(encode_command(*back), octets);
   }
-  EXPECT_EQ(kinds.size(), std::variant_size_v<Command>);
+  EXPECT_EQ(kinds.size(), std::variant_size_v<CommandVariant>);
 }
 
 TEST(CommandCodec, AFoundingByAnOlderBuildMakesGuest) {
