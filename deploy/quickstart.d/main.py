@@ -10,6 +10,7 @@ import subprocess
 import sys
 import time
 
+import build_progress
 from cluster import Cluster, Problem
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -55,24 +56,12 @@ def find_program(build_directory, name):
                   "deploy/quickstart again")
 
 
-def run_step(command, what):
+def build() -> str:
     try:
-        subprocess.run(command, cwd=ROOT, check=True)
+        return str(build_progress.build("release", ["warren-server", "warrenctl"]))
     except (OSError, subprocess.CalledProcessError) as error:
-        raise Problem(f"{what} failed ({error}); its message is above. If the compiler was "
+        raise Problem(f"the build failed ({error}); its message is above. If the compiler was "
                       "killed, it ran out of memory: try again with WARREN_BUILD_JOBS=1") from error
-
-
-def build():
-    directory = os.path.join(ROOT, "build", "release")
-    if not os.path.exists(os.path.join(directory, "build.ninja")):
-        say("Configuring the release build ...")
-        run_step(["cmake", "--preset", "release", "--log-level=WARNING"], "cmake")
-    say("Building (the first build takes several minutes) ...")
-    # Ninja's default, two more compilers than cores, is slower.
-    jobs = os.environ.get("WARREN_BUILD_JOBS") or str(len(os.sched_getaffinity(0)))
-    run_step(["ninja", "-C", directory, "-j", jobs, "warren-server", "warrenctl"], "the build")
-    return directory
 
 
 def start_nodes(cluster, nodes, server, extra, keep_config=False):
