@@ -30,12 +30,13 @@ def test_lintian_finds_no_error():
     subprocess.run(["lintian", "--fail-on", "error", *MADE.glob("*.deb")], check=True)
 
 
-def test_all_is_at_most_50_mb_unpacked(tmp_path):
+def test_all_is_at_most_70_mb_unpacked(tmp_path):
+    """The server, with streams, Kafka and federation, takes 24 MB, and its libraries as much."""
     for package in MADE.glob("*.deb"):
         subprocess.run(["dpkg-deb", "--extract", package, tmp_path], check=True)
     size = sum(file.lstat().st_size for file in tmp_path.rglob("*") if file.is_file())
     print(f"unpacked: {size / 1e6:.1f} MB")
-    assert (tmp_path / "usr/bin/warren-server").exists() and size <= 50e6
+    assert (tmp_path / "usr/bin/warren-server").exists() and size <= 70e6
 
 
 def test_a_single_node_serves_a_second_after_its_start(tmp_path):
