@@ -59,6 +59,11 @@ def program(name: str) -> str:
     return found
 
 
+def cache() -> pathlib.Path:
+    home = os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache"
+    return pathlib.Path(home) / "warren"
+
+
 def compiler_flags(build: pathlib.Path) -> tuple[str, ...]:
     """The flags of all targets that decide what a source means. They only configure libraries
     and name folders, so sources of different targets can be read together."""
@@ -122,8 +127,7 @@ def verdict_file(checker: str, checked: set[str], sources: list[str],
     # Some checks look at a macro's use, which the preprocessed text does not show.
     for path in sorted(read & checked):
         digest.update(path.encode() + (ROOT / path).read_bytes())
-    home = os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache"
-    return pathlib.Path(home) / "warren" / "clang-tidy" / digest.hexdigest()
+    return cache() / "clang-tidy" / digest.hexdigest()
 
 
 def lint_cpp(files: list[str], build: pathlib.Path) -> bool:

@@ -75,3 +75,11 @@ def changed_files(root: pathlib.Path) -> set[str] | None:
     if changed is None:
         return None
     return {*changed, *(git(root, "ls-files", "--others", "--exclude-standard") or ())}
+
+
+def recently_committed(root: pathlib.Path, hours: int) -> set[str]:
+    """The files of HEAD and of the commits within so many hours before it. A merge counts whole,
+    and the first commit of a shallow clone does not count."""
+    last = int((git(root, "log", "-1", "--format=%ct") or ["0"])[0])
+    return set(git(root, "log", "--first-parent", "--min-parents=1", "--name-only", "--format=",
+                   f"--max-age={last - 3600 * hours}") or ())
