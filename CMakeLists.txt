@@ -21,7 +21,7 @@ endif()
 
 option(WARREN_SANITIZE "Sanitizers, as -fsanitize takes them (address,undefined or thread)" OFF)
 option(WARREN_UNITY "Compile the sources of each library as one unit" ON)
-option(WARREN_QUICK_BUILD "Omit debug information, and optimise management code for size" OFF)
+option(WARREN_QUICK_BUILD "Omit debug information, and optimise only the message paths" OFF)
 option(WARREN_FUZZ "Build the libFuzzer targets" OFF)
 
 find_program(CCACHE ccache)
@@ -45,14 +45,12 @@ add_compile_options("$<$<COMPILE_LANGUAGE:C,CXX>:-ffile-prefix-map=${CMAKE_SOURC
 add_compile_options(-Wall -Wextra -Wpedantic -Werror -Wno-missing-field-initializers)
 # A library is one object, so the linker can drop unused code only by sections.
 add_compile_options(-ffunction-sections -fdata-sections)
-if(WARREN_QUICK_BUILD)
-  add_compile_options(-g0)
-endif()
 if(WARREN_SANITIZE)
   add_compile_options(-fsanitize=${WARREN_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${WARREN_SANITIZE})
 endif()
 include(broker/pgo/pgo.cmake)
+include(broker/quick_build.cmake)
 
 find_package(Threads REQUIRED)
 
@@ -67,26 +65,10 @@ function(warren_unit result name)
   set(${result} ${unit} PARENT_SCOPE)
 endfunction()
 
-# A mutation of the simulation replaces a whole object. To keep that quick, the sources that
-# mutations patch form a small unit of their own in each library: mutated_in_<library's folder>.
-file(GLOB patches CONFIGURE_DEPENDS tests/simulation/mutations/*.patch)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${patches})
-set(library_folder "^(broker/)?[^/]+")
-foreach(patch IN LISTS patches)
-  file(STRINGS ${patch} patched REGEX "^--- ")
-  list(TRANSFORM patched REPLACE "^--- " "")
-  list(APPEND mutated_sources ${patched})
-endforeach()
-list(REMOVE_DUPLICATES mutated_sources)
-list(SORT mutated_sources)
-foreach(source IN LISTS mutated_sources)
-  string(REGEX MATCH ${library_folder} folder ${source})
-  list(APPEND mutated_in_${folder} ${source})
-endforeach()
-
 # Sets `result` to what is compiled for the sources in DIR and its subfolders, except those that match
 # EXCLUDE. More than half of the compiler's time goes into headers, so the sources are compiled as one
-# unit, and their file-local names must differ. Those below each folder in SPLIT form a further unit.
+# unit, and their file-local names must differ. Those below each folder in SPLIT form a further unit,
+# and so do those that a quick build optimises less.
 function(warren_sources result)
   cmake_parse_arguments(ARG "" "EXCLUDE" "DIR;SPLIT" ${ARGN})
   list(TRANSFORM ARG_DIR APPEND /*.cpp OUTPUT_VARIABLE patterns)
@@ -109,8 +91,10 @@ function(warren_sources result)
         set(name ${root}/${folder})
       endif()
     endforeach()
-    if(source IN_LIST mutated_sources)
-      set(name ${root}/mutated)
+    warren_optimisation_of(level ${source})
+    if(level)
+      set(name ${root}/${level})
+      set(options_of_${name} ${${level}_options})
     endif()
     list(APPEND names ${name})
     list(APPEND sources_of_${name} ${source})
@@ -119,7 +103,11 @@ function(warren_sources result)
   set(units)
   foreach(name IN LISTS names)
     warren_unit(unit ${name} ${sources_of_${name}})
+    set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS ${options_of_${name}})
     list(APPEND units ${unit})
+    foreach(source IN LISTS sources_of_${name})
+      set_property(GLOBAL PROPERTY unit_of_${source} ${sources_of_${name}})  # for the mutations
+    endforeach()
   endforeach()
   set(${result} ${units} PARENT_SCOPE)
 endfunction()
@@ -146,8 +134,11 @@ add_subdirectory(proto)
 add_subdirectory(broker)
 add_subdirectory(deploy/container)
 add_subdirectory(deploy/package)
-enable_testing()
-add_subdirectory(tests)
+# The image is built without the tests.
+if(EXISTS ${CMAKE_SOURCE_DIR}/tests/CMakeLists.txt)
+  enable_testing()
+  add_subdirectory(tests)
+endif()
 
 if(WARREN_QUICK_BUILD AND WARREN_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang"
    AND NOT WARREN_SANITIZE AND NOT CMAKE_CROSSCOMPILING)

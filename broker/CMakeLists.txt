@@ -72,8 +72,7 @@ warren_library(stream_protocol DIR ${b}/protocols/stream_protocol
   EXCLUDE "/protocols/stream_protocol/(codec|state)/"
   DEPS stream_protocol_codec records service net auth config metrics)
 warren_library(kafka_groups DIR ${b}/protocols/kafka/groups DEPS queue_group kafka_codec)
-# The simulation needs only its coordinator.
-warren_library(kafka DIR ${b}/protocols/kafka EXCLUDE "/protocols/kafka/(codec|groups)/" SPLIT coordinator
+warren_library(kafka DIR ${b}/protocols/kafka EXCLUDE "/protocols/kafka/(codec|groups)/"
   DEPS kafka_codec kafka_groups records service net auth config metrics)
 warren_library(prometheus DIR ${b}/protocols/prometheus
   DEPS net inspect catalog runtime metrics Boost::url)
@@ -100,6 +99,7 @@ warren_library(ctl DIR ${b}/ctl EXCLUDE /main.cpp$
   DEPS base version config runtime net auth migration failover_test json)
 add_executable(warrenctl ${b}/ctl/main.cpp)
 target_link_libraries(warrenctl PRIVATE ctl)
+warren_link_optimised_first(warrenctl shovel amqp_client amqp_codec base)
 set(WARRENCTL_NAMES rabbitmqctl rabbitmq-diagnostics rabbitmq-plugins rabbitmq-queues
   rabbitmq-streams rabbitmq-upgrade CACHE INTERNAL "It goes by the name that it is called by")
 foreach(name IN LISTS WARRENCTL_NAMES)
@@ -108,6 +108,7 @@ endforeach()
 
 add_executable(warren-server main.cpp node/store_options.cpp)
 target_link_libraries(warren-server PRIVATE node)
+warren_link_optimised_first(warren-server)
 include(${b}/protocols/http/web/assets.cmake)
 
 # Threads free what others allocated: glibc keeps a third more resident under load, and gives little
@@ -122,18 +123,3 @@ warren_library(perf DIR ${b}/perf EXCLUDE /main.cpp$
   DEPS amqp_client mqtt_codec stomp_codec stream_client CLI11::CLI11)
 add_executable(warren-perf ${b}/perf/main.cpp)
 target_link_libraries(warren-perf PRIVATE perf)
-
-if(WARREN_QUICK_BUILD)
-  # Clients' messages do not pass through these, and -Oz compiles a fifth faster than -O2.
-  foreach(target auth auth_backends json config catalog_group http prometheus node shovel migration
-                 failover_test ctl warrenctl)
-    target_compile_options(${target} PRIVATE -Oz)
-  endforeach()
-  # The linker keeps the first copy of an inline function, which must be one optimised for speed.
-  foreach(library amqp091 service cluster peers queue_group raft_group net runtime queue routing
-                  amqp_codec storage raft amqp10_codec amqp10 mqtt_codec mqtt_state
-                  mqtt_session mqtt stomp_codec stomp stream_protocol_codec stream_protocol
-                  kafka_codec kafka)
-    target_sources(warren-server PRIVATE $<TARGET_OBJECTS:${library}>)
-  endforeach()
-endif()

@@ -21,7 +21,7 @@ function(warren_use_precompiled name target)
   set(file ${CMAKE_BINARY_DIR}/precompiled_${name}.pch)
   add_dependencies(${target} precompiled_${name})
   set_source_files_properties(${ARGN} TARGET_DIRECTORY ${target} PROPERTIES OBJECT_DEPENDS ${file}
-    COMPILE_OPTIONS "-pthread;-Xclang;-fno-validate-pch;-include-pch;${file}")
+    COMPILE_FLAGS "-pthread -Xclang -fno-validate-pch -include-pch \"${file}\"")
 endfunction()
 
 # Precompiles HEADERS on top of the set EXTENDS, for the TARGETS that exist in this build.
@@ -57,14 +57,12 @@ function(warren_precompile name)
   endforeach()
 endfunction()
 
-foreach(folder fuzz simulation)
-  if(EXISTS ${CMAKE_SOURCE_DIR}/tests/${folder}/CMakeLists.txt)
-    get_directory_property(${folder}_targets DIRECTORY tests/${folder} BUILDSYSTEM_TARGETS)
-  endif()
-endforeach()
-get_directory_property(unit_tests DIRECTORY tests BUILDSYSTEM_TARGETS)
-list(FILTER unit_tests INCLUDE REGEX "^unit_")
-list(REMOVE_ITEM fuzz_targets fuzzers)
+if(TARGET simulation)
+  get_directory_property(fuzz_targets DIRECTORY tests/fuzz BUILDSYSTEM_TARGETS)
+  get_directory_property(simulation_targets DIRECTORY tests/simulation BUILDSYSTEM_TARGETS)
+  get_directory_property(unit_tests DIRECTORY tests BUILDSYSTEM_TARGETS)
+  list(FILTER unit_tests INCLUDE REGEX "^unit_")
+endif()
 set(googletest gtest/gtest.h gmock/gmock.h)
 
 # A target uses the last set that names it.
@@ -73,38 +71,44 @@ warren_precompile(standard
     map memory mutex optional random ranges set span string thread variant vector fmt/format.h
     fmt/ranges.h absl/container/btree_map.h absl/container/btree_set.h boost/container/flat_map.hpp
     boost/container/small_vector.hpp boost/unordered/unordered_flat_map.hpp
-  TARGETS raft storage proto base amqp_codec amqp10_codec routing session selector catalog auth json
-    config metrics history inspect raft_group catalog_group peers mqtt_codec stomp_codec
-    kafka_codec jobs ${fuzz_targets})
+    queue unordered_map unordered_set
+  TARGETS raft storage proto base amqp_codec routing session config metrics history peers log
+    kafka_codec stream_protocol_codec)
+warren_precompile(catalog EXTENDS standard
+  HEADERS broker/catalog/catalog.h broker/base/codec.h broker/amqp_codec/properties.h
+    broker/amqp10_codec/basic_view.h
+  TARGETS amqp10_codec selector catalog auth json inspect mqtt_codec stomp_codec records jobs
+    ${fuzz_targets})
 warren_precompile(tests EXTENDS standard HEADERS ${googletest} TARGETS ${unit_tests} scenario_raft)
 
 # A target that gets Asio's headers must link `runtime`, which has Asio's compiled part.
-warren_precompile(asio EXTENDS standard
+warren_precompile(asio EXTENDS catalog
   HEADERS boost/asio/as_tuple.hpp boost/asio/awaitable.hpp boost/asio/co_spawn.hpp
     boost/asio/generic/stream_protocol.hpp boost/asio/io_context.hpp boost/asio/ip/tcp.hpp
     boost/asio/local/stream_protocol.hpp boost/asio/steady_timer.hpp boost/asio/use_awaitable.hpp
-    boost/json/value.hpp
+    boost/json.hpp broker/config/settings.h broker/runtime/reactor.h
   TARGETS tls net amqp_client perf warren-perf auth_backends prometheus shovel migration ctl
-    federation
-    failover_test warrenctl corpus_auth_scopes corpus_proxy_headers corpus_websocket)
+    federation stream_client failover_test warrenctl corpus_auth_scopes corpus_proxy_headers
+    corpus_websocket)
 warren_precompile(asio_tests EXTENDS asio HEADERS ${googletest}
   TARGETS unit_runtime unit_tls unit_net unit_amqp_client unit_perf unit_auth_backends unit_shovel
     unit_federation unit_migration unit_failover_test unit_prometheus unit_mqtt)
 warren_precompile(service EXTENDS asio
   HEADERS broker/service/channel.h broker/service/client.h broker/service/reactor_contexts.h
+    broker/net/buffered_stream.h broker/protocols/common/client_connection.h
   TARGETS service amqp091 amqp10 mqtt_session mqtt stomp stream_protocol kafka http warren-server
     warren-server-power-cut warren-server-line)
 warren_precompile(service_tests EXTENDS service HEADERS ${googletest}
   TARGETS unit_amqp091 unit_stream_protocol unit_kafka unit_protocols_common unit_http unit_node unit_ctl)
 
-warren_precompile(queue EXTENDS standard HEADERS broker/queue/dispatch/dispatcher.h
+warren_precompile(queue EXTENDS catalog HEADERS broker/queue/dispatch/dispatcher.h
   TARGETS queue unit_queue scenario_queue)
 warren_precompile(queue_group EXTENDS queue DEPENDS proto_sources
   HEADERS broker/queue_group/queue_replicas.h broker/queue_group/leader/queue_leader.h
     broker/queue_group/session/queue_session.h proto/command.pb.h
   TARGETS queue_group unit_queue_group mqtt_state unit_mqtt_state fuzz_seeds corpus_replica_batches
     corpus_replica_entries corpus_replica_snapshots corpus_replica_catalog corpus_replica_streams
-    kafka_groups unit_kafka_groups)
+    raft_group catalog_group kafka_groups unit_kafka_groups)
 warren_precompile(cluster EXTENDS queue_group HEADERS broker/cluster/lane/lanes.h
   TARGETS cluster node unit_cluster unit_service unit_inspect ${simulation_targets})
 warren_use_precompiled(cluster service ${CMAKE_BINARY_DIR}/broker/unity/broker.service.backend.cpp)

@@ -1,22 +1,34 @@
-# A test's label is its layer (tests/run --help). The further label `quick` adds a suite to the quick
-# run, and `timing` marks one with limits on times or rates. A test with CONFIGURATIONS Quick or Full
-# exists only in that run.
+# docs/internals/tests.md explains the runs, the shards and the layers.
 find_package(GTest REQUIRED)
-include(GoogleTest)
+include(runner/register.cmake)
+add_dependencies(suite_programs warren-server warrenctl warren-perf warren-own-folder
+  warren-server-line warren-server-power-cut)
+foreach(shard quick asan-nodes)
+  add_dependencies(for-${shard} warren-server warrenctl)
+endforeach()
+add_dependencies(for-quick warren-perf)  # the reference pages have its options
+
+foreach(folder scenario simulation cluster packages interop web manual tidy fuzz bench)
+  add_subdirectory(${folder})
+endforeach()
+include(long_forms.cmake)
+
+set(layer unit)
 
 # One executable for each library. tests/unit mirrors the sources: tests/unit/raft tests raft/.
 # Nothing is optimised, because compiling these tests takes longer than running them.
 function(warren_unit_test name)
   cmake_parse_arguments(ARG "" "DIR;EXCLUDE" "DEPS" ${ARGN})
   warren_sources(sources DIR ${ARG_DIR} EXCLUDE "${ARG_EXCLUDE}")
-  if(sources)
-    add_executable(unit_${name} ${sources})
-    target_compile_options(unit_${name} PRIVATE -O0)
-    # Each test starts a process, and loading libraries takes longer than most tests.
-    target_link_options(unit_${name} PRIVATE LINKER:--as-needed,--gc-sections)
-    target_link_libraries(unit_${name} PRIVATE ${ARG_DEPS} GTest::gtest GTest::gmock GTest::gtest_main)
-    gtest_discover_tests(unit_${name} PROPERTIES LABELS unit TIMEOUT 180 DISCOVERY_TIMEOUT 60)
+  add_executable(unit_${name} ${sources})
+  target_compile_options(unit_${name} PRIVATE -O0)
+  target_link_options(unit_${name} PRIVATE LINKER:--as-needed,--gc-sections)
+  target_link_libraries(unit_${name} PRIVATE ${ARG_DEPS} GTest::gtest GTest::gmock GTest::gtest_main)
+  set(sanitized asan-units)
+  if(name MATCHES _codec$)
+    set(sanitized codecs)
   endif()
+  warren_test(unit_${name} COMMAND unit_${name} SHARDS quick ${sanitized} PROPERTIES TIMEOUT 900)
 endfunction()
 
 foreach(folder raft storage)
@@ -36,34 +48,25 @@ foreach(name mqtt stomp stream_protocol kafka)
 endforeach()
 warren_unit_test(mqtt_state DIR ${protocols}/mqtt/state DEPS mqtt_state)
 warren_unit_test(kafka_groups DIR ${protocols}/kafka/groups DEPS kafka_groups)
-# The image is built without the tests' sources.
-if(TARGET unit_queue_group)
-  # These tests compute a lot. The linker keeps the first copy of an inline function, which should be
-  # the library's optimised one.
-  foreach(library queue session catalog routing)
-    target_sources(unit_${library} PRIVATE $<TARGET_OBJECTS:${library}>)
-  endforeach()
-  target_link_libraries(unit_service PRIVATE amqp091)
-  target_link_libraries(unit_inspect PRIVATE node)
-  foreach(target unit_node unit_inspect)
-    target_sources(${target} PRIVATE ${CMAKE_SOURCE_DIR}/broker/node/store_options.cpp)
-  endforeach()
-  target_link_libraries(unit_queue_group PRIVATE catalog_group)
-  target_compile_definitions(unit_queue_group PRIVATE
-    OLDER_BUILDS="${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/queue_group/older")
-endif()
+# These tests compute a lot. The linker keeps the first copy of an inline function, which should be
+# the library's optimised one.
+foreach(library queue session catalog routing)
+  target_sources(unit_${library} PRIVATE $<TARGET_OBJECTS:${library}>)
+endforeach()
+target_link_libraries(unit_service PRIVATE amqp091)
+target_link_libraries(unit_inspect PRIVATE node)
+foreach(target unit_node unit_inspect)
+  target_sources(${target} PRIVATE ${CMAKE_SOURCE_DIR}/broker/node/store_options.cpp)
+endforeach()
+target_link_libraries(unit_queue_group PRIVATE catalog_group)
+target_compile_definitions(unit_queue_group PRIVATE
+  OLDER_BUILDS="${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/queue_group/older")
 
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME install_packages COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/unit/deploy/install_packages_test.py)
-set_tests_properties(install_packages PROPERTIES LABELS unit)
-add_test(NAME version COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/unit/deploy/version_test.py)
-set_tests_properties(version PROPERTIES LABELS unit)
-add_test(NAME quickstart COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/unit/deploy/quickstart_test.py)
-set_tests_properties(quickstart PROPERTIES LABELS unit TIMEOUT 600)
-set(WARREN_VENV ${CMAKE_SOURCE_DIR}/build/venv CACHE PATH "Python environment with the clients")
-add_test(NAME runner
-  COMMAND ${WARREN_VENV}/bin/python -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/runner)
-set_tests_properties(runner PROPERTIES LABELS unit COST 100)
+foreach(name install_packages version quickstart)
+  warren_test(${name} SCRIPT unit/deploy/${name}_test.py SHARDS quick)
+endforeach()
+warren_test(build_progress PYTEST unit/deploy/build_progress_test.py SHARDS quick)
+warren_test(runner PYTEST runner SHARDS quick PROPERTIES COST 100)
 
 # The library has only headers, so its tests use the front ends.
 warren_unit_test(protocols_common DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/protocols/common
@@ -73,8 +76,4 @@ warren_unit_test(protocols_common DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/pr
 warren_unit_test(perf DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/perf DEPS perf)
 warren_unit_test(ctl DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/ctl DEPS ctl http)
 
-foreach(layer scenario simulation cluster cluster/containers cluster/disks packages interop web manual tidy fuzz bench)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${layer}/CMakeLists.txt)
-    add_subdirectory(${layer})
-  endif()
-endforeach()
+add_dependencies(for-no-unity warren-server warrenctl warren-perf)

@@ -10,9 +10,16 @@ permissions:
   contents: read
 
 jobs:
-  full:
+  shard:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [quick, codecs, simulation, analysis, suites, upgrades, variants, seeds, clients,
+                old-releases, migration, soak, timing-cluster, timing-clients, faults, members,
+                disks, overload, scale, streams, non-root, image, containers, packages,
+                package-libraries, asan-units, asan-nodes, fuzz, tsan, no-unity, test-includes]
     runs-on: ${{ vars.FULL_TESTS_RUNNER || 'ubuntu-24.04' }}
-    timeout-minutes: 720
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
         with:
@@ -20,7 +27,15 @@ jobs:
           persist-credentials: false
       - uses: actions/cache@v4
         with:
-          path: build/devcontainer/cache/ccache
-          key: ccache-full-${{ github.sha }}
-          restore-keys: ccache-
-      - run: .devcontainer/run --privileged tests/run full
+          path: |
+            build/devcontainer/cache/ccache
+            build/devcontainer/cache/warren
+          key: ccache-${{ matrix.shard }}-${{ github.sha }}
+          restore-keys: |
+            ccache-${{ matrix.shard }}-
+            ccache-tests-
+      - run: .devcontainer/run --privileged tests/run ${{ matrix.shard }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: passed-${{ matrix.shard }}
+          path: build/devcontainer/passed

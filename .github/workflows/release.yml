@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - run: deploy/release check "$GITHUB_REF_NAME"
+      - run: deploy/release version "$GITHUB_REF_NAME"
 
   test:
     needs: check
@@ -35,7 +35,14 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
+          fetch-depth: 0  # for the age of the compiler's profile
           persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: passed-*
+          path: build/passed
+          merge-multiple: true
+      - run: deploy/release check "$GITHUB_REF_NAME"
       - run: .devcontainer/run deploy/build-packages
       - run: deploy/release files build/devcontainer/packages
       - run: deploy/release image

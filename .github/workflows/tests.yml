@@ -23,7 +23,9 @@ jobs:
           persist-credentials: false
       - uses: actions/cache@v4
         with:
-          path: build/devcontainer/cache/ccache
+          path: |
+            build/devcontainer/cache/ccache
+            build/devcontainer/cache/warren
           key: ccache-tests-${{ github.sha }}
           restore-keys: ccache-
       - run: .devcontainer/run --privileged .ci/run

@@ -1,49 +1,36 @@
-# Each *_fuzz.cpp is built twice over. Every build has corpus_NAME, which runs it over its corpus and
-# over seeded changes of that (corpus_main.cpp). The preset "fuzz" has fuzz_NAME, which explores with
-# libFuzzer and sanitizers: `tests/run fuzz` runs each for a moment; to go on for longer:
-# build/fuzz/tests/fuzz/fuzz_amqp_frames -max_total_time=600 NEW_DIR CORPUS_DIR
-add_custom_target(fuzzers)
-if(NOT WARREN_FUZZ)
-  add_library(corpus_main OBJECT corpus_main.cpp)
-endif()
+# Every build has corpus_NAME, which runs a *_fuzz.cpp over its corpus and over seeded changes of that
+# (corpus_main.cpp). The preset asan-ubsan also has fuzz_NAME, which explores with libFuzzer.
+set(layer unit)
+add_library(corpus_main OBJECT corpus_main.cpp)
 
-# The layer `codecs`: the codecs' unit tests, and the corpus of the wire formats. The other
-# corpora need the queues and the catalog, which take far longer to compile, so only `tests/run full`
-# sanitizes them. Sanitized code is slow, so a corpus gets fewer changes than in other builds.
+# Sanitized code is slow, so a corpus gets fewer changes than in other builds.
 if(WARREN_SANITIZE)
-  add_custom_target(codec_tests)
-  foreach(codec amqp amqp10 mqtt stomp stream_protocol kafka)
-    add_dependencies(codec_tests unit_${codec}_codec)
-    add_test(NAME sanitized_${codec}_codec COMMAND unit_${codec}_codec --gtest_brief=1)
-    set_tests_properties(sanitized_${codec}_codec PROPERTIES LABELS codecs)
-  endforeach()
   set(seed_and_changes 2 4000)
 endif()
 
 function(warren_fuzzer name)
   cmake_parse_arguments(ARG "" "SOURCE" "DEPS" ${ARGN})
   set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+  add_executable(corpus_${name} ${ARG_SOURCE})
+  target_link_libraries(corpus_${name} PRIVATE corpus_main ${ARG_DEPS})
+  # CI sanitizes only the wire formats. The queues and the catalog take far longer to compile.
+  set(sanitized codecs)
+  if(name MATCHES "^(replica|storage|auth)_")
+    set(sanitized asan-units)
+  endif()
+  warren_test(corpus_${name} COMMAND corpus_${name} ${corpus} ${seed_and_changes}
+    SHARDS quick ${sanitized})
   if(NOT WARREN_FUZZ)
-    add_executable(corpus_${name} ${ARG_SOURCE})
-    target_link_libraries(corpus_${name} PRIVATE corpus_main ${ARG_DEPS})
-    add_test(NAME corpus_${name} COMMAND corpus_${name} ${corpus} ${seed_and_changes})
-    set_tests_properties(corpus_${name} PROPERTIES LABELS unit)
-    if(WARREN_SANITIZE AND NOT name MATCHES "^(replica|storage|auth)_")
-      add_dependencies(codec_tests corpus_${name})
-      set_property(TEST corpus_${name} APPEND PROPERTY LABELS codecs)
-    endif()
     return()
   endif()
   add_executable(fuzz_${name} ${ARG_SOURCE})
   target_link_libraries(fuzz_${name} PRIVATE ${ARG_DEPS})
   target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
-  add_dependencies(fuzzers fuzz_${name})
-  # What a run finds goes to the first folder; the second is only read.
-  file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/found/${name})
-  add_test(NAME fuzz_${name}
-    COMMAND fuzz_${name} -seed=1 -runs=50000 -max_len=4096
-      ${CMAKE_CURRENT_BINARY_DIR}/found/${name} ${corpus})
-  set_tests_properties(fuzz_${name} PROPERTIES LABELS fuzz TIMEOUT 120)
+  # libFuzzer draws a new seed, and prints it. It writes to the first folder, and only reads the second.
+  set(found ${CMAKE_CURRENT_BINARY_DIR}/found/${name})
+  file(MAKE_DIRECTORY ${found})
+  warren_test(fuzz_${name} COMMAND fuzz_${name} -max_total_time=180 -timeout=60 -max_len=4096
+    ${found} ${corpus} SHARDS fuzz PROPERTIES PROCESSORS 2)
 endfunction()
 
 foreach(part frames methods tables properties deaths)
@@ -52,7 +39,7 @@ endforeach()
 foreach(part frames messages)
   warren_fuzzer(amqp10_${part} SOURCE amqp10/${part}_fuzz.cpp DEPS amqp10_codec)
 endforeach()
-# Only the parsers of the front end, so that the fuzz preset need not build the whole broker.
+# Only the parsers of the front end, so that the sanitized builds need not build the whole broker.
 set(amqp10 ${CMAKE_SOURCE_DIR}/broker/protocols/amqp10)
 add_library(amqp10_parsers STATIC ${amqp10}/management/request.cpp ${amqp10}/filters/source_filters.cpp)
 target_link_libraries(amqp10_parsers PUBLIC selector)
@@ -78,6 +65,7 @@ target_compile_options(fuzz_seeds PRIVATE -O0)  # compiling takes longer than ru
 target_link_libraries(fuzz_seeds PRIVATE queue_group catalog_group)
 # Formats change, and the corpus must follow: "fuzz_seeds tests/fuzz/corpus" writes it anew.
 set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
-add_test(NAME fuzz_seeds_are_in_the_corpus COMMAND sh -c
+warren_test(fuzz_seeds_are_in_the_corpus SHARDS quick COMMAND sh -c
   "rm -rf seeds && $<TARGET_FILE:fuzz_seeds> seeds && ! (diff -rq seeds ${corpus} | grep -v '^Only in ${corpus}')")
-set_tests_properties(fuzz_seeds_are_in_the_corpus PROPERTIES LABELS unit)
+add_dependencies(for-quick fuzz_seeds)
+add_dependencies(for-unit fuzz_seeds)

@@ -41,7 +41,7 @@ def tree(tmp_path):
     tree = tmp_path / "tree"
     shutil.copytree(ROOT / CHART, tree / CHART)
     for path in ("CMakeLists.txt", ".gitattributes", ".gitignore", "deploy/release", SOURCE_DATE,
-                 CHANGELOG):
+                 CHANGELOG, "tests/runner/shards.sh", "tests/runner/shards.txt"):
         (tree / path).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(ROOT / path, tree / path)
     # These tests may themselves come from a tarball.
@@ -49,6 +49,8 @@ def tree(tmp_path):
     script.write_text(re.sub(r"exported='\d+'", "exported='$Format:%ct$'", script.read_text()))
     for folder in ("broker", "proto", "raft", "storage"):
         (tree / folder).mkdir()
+    (tree / "broker/pgo").mkdir()
+    (tree / "broker/pgo/server.profdata").touch()
     run(tree, "git", "init")
     commit(tree)
     return tree
@@ -80,7 +82,7 @@ def test_source_date_epoch_overrides_the_time_and_must_be_a_number(tree):
 
 
 def test_the_versions_of_this_project_agree(tree):
-    assert "consistent" in run(tree, "deploy/release", "check", f"v{VERSION}")
+    assert "consistent" in run(tree, "deploy/release", "version", f"v{VERSION}")
 
 
 @pytest.mark.parametrize(("path", "prefix"), [
@@ -89,7 +91,7 @@ def test_the_versions_of_this_project_agree(tree):
 def test_a_version_that_differs_is_named(tree, path, prefix):
     (tree / path).write_text((tree / path).read_text().replace(prefix + VERSION, prefix + "0.0.1"))
     commit(tree)
-    said = run(tree, "deploy/release", "check", f"v{VERSION}", fails=True)
+    said = run(tree, "deploy/release", "version", f"v{VERSION}", fails=True)
     assert f"{path} has the version '0.0.1'" in said
 
 
@@ -99,12 +101,41 @@ def test_a_version_that_differs_is_named(tree, path, prefix):
     (f"v{VERSION}", {"WARREN_IMAGE": "registry.example/warren:1"}, "without a scheme or a tag"),
     (f"v{VERSION}", {"WARREN_CHARTS": "registry.example/team"}, "would overwrite the image")])
 def test_a_wrong_tag_or_repository_is_refused(tree, tag, variables, error):
-    assert error in run(tree, "deploy/release", "check", tag, fails=True, **variables)
+    assert error in run(tree, "deploy/release", "version", tag, fails=True, **variables)
 
 
 def test_uncommitted_changes_are_refused(tree):
     (tree / "broker/new.cpp").touch()
-    assert "broker/" in run(tree, "deploy/release", "check", f"v{VERSION}", fails=True)
+    assert "broker/" in run(tree, "deploy/release", "version", f"v{VERSION}", fails=True)
+
+
+def missing_shards(tree):
+    return re.findall(r"  tests/run (\S+)", run(tree, "deploy/release", "check", fails=True))
+
+
+def test_every_shard_must_have_passed_on_this_commit(tree):
+    shards = missing_shards(tree)
+    assert {"quick", "suites", "packages", "fuzz"} <= set(shards) and "unit" not in shards
+    records = tree / "build/passed" / run(tree, "git", "rev-parse", "HEAD")
+    records.mkdir(parents=True)
+    for shard in set(shards) - {"fuzz"}:
+        (records / shard).touch()
+    assert missing_shards(tree) == ["fuzz"]
+    (records / "fuzz").touch()
+    assert "All shards have passed" in run(tree, "deploy/release", "check", f"v{VERSION}")
+    assert "asks for" in run(tree, "deploy/release", "check", "v0.0.1", fails=True)
+    commit(tree)
+    assert missing_shards(tree) == shards
+
+
+def test_a_stale_profile_is_refused(tree):
+    (tree / "broker/queue").mkdir()
+    (tree / "broker/queue/new.cpp").write_text("//\n" * 2001)
+    commit(tree)
+    assert "2001 lines of C++ are newer" in run(tree, "deploy/release", "check", fails=True)
+    (tree / "broker/pgo/server.profdata").write_text("new")
+    commit(tree)
+    assert "profile is recent" in run(tree, "deploy/release", "check", fails=True)
 
 
 def test_the_files_have_this_commits_packages_and_a_chart_that_names_the_image(tree):

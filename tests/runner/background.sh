@@ -15,9 +15,13 @@ start_background() {
   background_pid=$!
 }
 
-# Prints the command's output until it ends, and returns its exit status.
-finish_background() {
+# Prints the command's output until it ends.
+follow_background() {
   tail -n +1 -f --pid "$background_pid" "$background_log"
+}
+
+# Returns the command's exit status.
+finish_background() {
   local pid=$background_pid
   background_pid=
   wait "$pid"

@@ -16,7 +16,7 @@ def test_files_that_no_run_has_are_named(tmp_path):
     tests = tmp_path / "tests"
     for name, text in {
         **{f"tests/{name}": "" for name in USED + FORGOTTEN},
-        "docs/internals/tests.md": "tests/mentioned_test.py\n## Long forms\n"
+        "docs/internals/tests.md": "tests/mentioned_test.py\n## Manual checks\n"
                                    "`tests/suite/listed_long.py`\n## Next\ntests/mentioned_test.py",
         "build/unity/unit.cpp": '#include "tests/unit/united_test.cpp"\n',
         "build/compile_commands.json": json.dumps([{"file": f"{tmp_path}/build/unity/unit.cpp"},

@@ -1,20 +1,16 @@
 # shellcheck shell=bash
 # Sourced by tests/run: installs what the selected tests need, and nothing else.
 
-# install_system_packages RUN PRESET [LAYER...]: the lists are in tests/runner/packages.
+# install_system_packages NAME...: the lists are in tests/runner/packages.
 install_system_packages() {
-  local run=$1 names=("${@:2}") lists=(deploy/packages.txt deploy/packages-test.txt) name
+  local lists=(deploy/packages.txt deploy/packages-test.txt) name need
   [[ ${WARREN_SKIP_PACKAGES:-} != 1 ]] || return 0
-  if (($# == 2)); then
-    names+=(tidy)
-    [[ $run == quick ]] || names+=(cluster interop web manual)
-    [[ $run != full ]] || names+=(clients packages tsan)
-  fi
-  [[ " ${names[*]} " != *" timing "* ]] || names+=(cluster interop web manual)
-  [[ ! " ${names[*]} " =~ \ (cluster|manual|packages)\  ]] || names+=(network)
-  for name in "${names[@]}"; do
-    [[ ! -f tests/runner/packages/$name.txt ]] || lists+=("tests/runner/packages/$name.txt")
+  for name; do
+    for need in $(needs_of "$name"); do
+      lists+=("tests/runner/packages/$need.txt")
+    done
   done
+  [[ ${WARREN_PRESET:-} != tsan ]] || lists+=(tests/runner/packages/tsan.txt)
   deploy/install-packages "${lists[@]}"
 }
 

@@ -9,7 +9,8 @@ import sys
 import pytest
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-PRESETS = ("release", "codecs-asan", "fuzz", "asan-ubsan", "tsan", "no-unity")
+BUILDER = "deploy/quickstart.d/build_progress.py"
+PRESETS = ("release", "codecs-asan", "optimised", "asan-ubsan", "tsan", "no-unity")
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)
 project(small NONE)
@@ -19,34 +20,25 @@ add_subdirectory(tests)
 LAYERS = """
 cmake_path(GET CMAKE_BINARY_DIR FILENAME preset)
 set(step sh ${CMAKE_SOURCE_DIR}/step ${preset})
-add_custom_target(server ALL COMMAND ${step} build_server)
-add_custom_target(unit_queue ALL COMMAND ${step} build_units)
-foreach(target proto_sources codec_tests fuzzers)
-  add_custom_target(${target} COMMAND ${step} build_${target})
+include(runner/register.cmake)
+foreach(target suite_programs for-quick for-codecs for-no-unity)
+  add_custom_target(build_${target} COMMAND ${step} build_${target})
+  add_dependencies(${target} build_${target})
 endforeach()
-function(test name labels)
-  add_test(NAME ${name} ${ARGN} COMMAND ${step} ${name})
-  set_tests_properties(${name} PROPERTIES LABELS "${labels}")
+function(test name)
+  warren_test(${name} COMMAND ${step} ${name} ${ARGN})
 endfunction()
-test(lint tidy)
-test(clang_tidy "tidy;clang-tidy")
-test(unit unit)
-test(few_seeds "simulation;quick")
-test(more_seeds simulation CONFIGURATIONS Full)
-test(each_protocol "interop;quick" CONFIGURATIONS Quick)
-test(cluster_ready "cluster;timing")
-test(upgrade cluster)
-test(cluster_released_program cluster)
-test(unlabelled "")
-test(packages packages CONFIGURATIONS Full)
-test(bench bench CONFIGURATIONS Bench)
-set_tests_properties(cluster_released_program PROPERTIES FIXTURES_SETUP released)
-set_tests_properties(upgrade PROPERTIES FIXTURES_REQUIRED released)
-if(preset STREQUAL codecs-asan)
-  test(codec codecs)
-elseif(preset STREQUAL fuzz)
-  test(fuzzer fuzz)
-endif()
+test(codec SHARDS codecs)
+test(seeds SHARDS simulation)
+test(clang_tidy SHARDS analysis)
+test(more_seeds SHARDS seeds)
+set(layer unit)
+test(unit SHARDS quick)
+set(layer cluster)
+test(ready TIMED)
+test(upgrade RELEASED)
+test(release SHARDS upgrades PROPERTIES FIXTURES_SETUP released)
+include(more.cmake OPTIONAL)
 """
 # A test passes unless there is a script NAME.sh that does something else.
 STEP = """
@@ -55,10 +47,16 @@ cd "$(dirname "$0")"
 echo "${prefix:-}$2${WARREN_TEST_TIMING:+ timed}" >> steps
 [ ! -e $2.sh ] || . ./$2.sh
 """
-BEGINNING = [{"lint"}, {"build_server", "build_units"}, {"unit"}]
-CODECS = [{"codecs-asan/build_codec_tests"}, {"codecs-asan/codec"}]
-DEFAULT = [*BEGINNING, *CODECS, {"cluster_released_program"},
-           {"cluster_ready", "upgrade", "unlabelled", "few_seeds", "clang_tidy"}]
+QUICK = [{"build_for-quick"}, {"unit"}]
+AFTER_QUICK = [{"codecs-asan/build_for-codecs"}, {"codecs-asan/codec"},
+               {"build_suite_programs", "seeds", "clang_tidy", "ready", "release", "upgrade"}]
+MARKED = """import os, pytest
+def record(name):
+    open(os.path.dirname(__file__) + "/../steps", "a").write(name + "\\n")
+def test_plain(): record("plain")
+@pytest.mark.slow
+def test_slow(): record("slow"); assert False
+"""
 
 
 class Project:
@@ -74,7 +72,10 @@ class Project:
             "deploy/install-packages": '#!/bin/sh\nbasename -s .txt "$@" > lists',
             "tests/requirements.txt": "", "build/venv/installed.txt": "",
             "build/venv/bin/pip": "#!/bin/sh",
-            "build/venv/bin/python3": f'#!/bin/sh\nexec {sys.executable} "$@"',
+            **dict.fromkeys(["build/venv/bin/python", "build/venv/bin/python3"],
+                            f'#!/bin/sh\nexec {sys.executable} "$@"'),
+            BUILDER: (TESTS.parent / BUILDER).read_text(),
+            ".gitignore": "/build\n/steps\n/lists\n/*.sh\n__pycache__\n",
             # At the lowest priority, the background would take long on a busy machine.
             "tests/runner/background.sh":
                 (TESTS / "runner/background.sh").read_text() + "at_low_priority=(setsid)\n",
@@ -101,6 +102,15 @@ class Project:
             assert set(steps[:len(group)]) == group
             del steps[:len(group)]
         assert steps == []
+        self.write("steps", "")
+
+    def commit(self):
+        subprocess.run("git init -q && git add . && git -c user.name=test -c "
+                       "user.email=test@example.org commit -qm test", shell=True, cwd=self.root,
+                       check=True)
+
+    def recorded(self):
+        return {path.name for path in self.root.glob("build/passed/*/*")}
 
     def package_lists(self):
         return set((self.root / "lists").read_text().split()[2:])
@@ -111,76 +121,76 @@ def project(tmp_path):
     return Project(tmp_path)
 
 
-def test_the_quick_run_has_no_limits_on_times_and_installs_only_linters(project):
-    done = project.run("quick", WARREN_TEST_TIMING="1")
-    assert done.returncode == 0, done.stdout
-    project.check_steps([*BEGINNING, {"few_seeds", "each_protocol"}])
-    assert project.package_lists() == {"tidy"}
-    assert done.stdout.endswith("\n4 passed, 0 failed, 0 skipped\n")
-
-
-def test_the_default_run_has_cheap_stages_first_and_each_after_its_build(project):
-    done = project.run()
-    assert done.returncode == 0, done.stdout
-    project.check_steps(DEFAULT)
-    assert project.package_lists() == {"tidy", "cluster", "interop", "web", "manual", "network"}
-
-
-def test_the_full_run_times_the_suites_and_has_the_other_builds(project):
-    done = project.run("full")
-    assert done.returncode == 0, done.stdout
-    project.check_steps([
-        *BEGINNING, *CODECS, {"few_seeds", "more_seeds", "clang_tidy"},
-        {"cluster_released_program"},
-        {"upgrade", "unlabelled", "packages"}, {"cluster_ready timed"},
-        {"fuzz/build_fuzzers"}, {"fuzz/fuzzer"},
-        {"asan-ubsan/build_server", "asan-ubsan/build_units"},
-        {"asan-ubsan/unit", "asan-ubsan/few_seeds", "asan-ubsan/each_protocol"},
-        {"tsan/build_server"}, {"tsan/cluster_ready"},
-        {"no-unity/build_server", "no-unity/build_units"}])
-    assert project.package_lists() >= {"clients", "packages", "tsan"}
-
-
 @pytest.mark.parametrize("arguments, steps, lists", [
-    ("unit scenario", BEGINNING[1:], set()),
-    ("tidy", [{"build_proto_sources"}, {"lint", "clang_tidy"}], {"tidy"}),
-    ("cluster -- -R upgrade", [{"build_server"}, {"cluster_released_program"}, {"upgrade"}],
-     {"cluster", "network"}),
-    ("packages", [{"build_server"}, {"packages"}], {"packages", "network"}),
-    ("timing", [{"build_server"}, {"cluster_ready timed"}], {"cluster", "interop", "web", "manual",
-                                                             "network"}),
-    ("full simulation", [BEGINNING[1], {"few_seeds timed", "more_seeds timed"}], set()),
-    ("codecs bench", [*CODECS, {"build_server"}, {"bench timed"}], set()),
+    ("quick", QUICK, {"tidy"}),
+    ("after-quick", AFTER_QUICK, {"tidy", "nodes"}),
+    ("cluster -- -R upgrade", [{"build_suite_programs"}, {"release"}, {"upgrade"}], {"nodes"}),
+    ("timing-cluster", [{"optimised/build_suite_programs"}, {"optimised/ready timed"}], {"nodes"}),
+    ("no-unity seeds", [{"more_seeds"}, {"no-unity/build_for-no-unity"}], set()),
 ])
-def test_layers_build_and_install_only_what_they_need(project, arguments, steps, lists):
-    done = project.run(*arguments.split())
+def test_a_run_builds_installs_and_times_only_what_it_needs(project, arguments, steps, lists):
+    done = project.run(*arguments.split(), WARREN_TEST_TIMING="1")
     assert done.returncode == 0, done.stdout
     project.check_steps(steps)
     assert project.package_lists() == lists
 
 
 def test_failures_in_all_stages_are_reported_by_one_run(project):
-    failing = ["lint", "unit", "codec", "upgrade", "few_seeds"]
+    failing = ["unit", "codec", "upgrade", "seeds"]
     for name in failing:
         project.write(f"{name}.sh", f"echo {name} is broken; exit 1")
     done = project.run()
     assert done.returncode == 1
-    project.check_steps(DEFAULT)
+    project.check_steps(QUICK + AFTER_QUICK)
     for name in failing:
         assert f"The last lines of {name}:\n  {name} is broken\n" in done.stdout
-    assert done.stdout.endswith("\n4 passed, 5 failed, 0 skipped\n")
+    assert done.stdout.endswith("\n3 passed, 4 failed, 0 skipped\n")
+
+
+def test_the_full_run_continues_after_a_failed_shard_and_keeps_each_result(project):
+    project.write("tests/runner/shards.txt", "first ci release serial\nlast full release serial\n")
+    project.write("tests/CMakeLists.txt", """include(runner/register.cmake)
+        warren_test(fails COMMAND false SHARDS first)
+        warren_test(passes COMMAND true SHARDS last)""")
+    project.commit()
+    done = project.run("full")
+    assert done.returncode == 1 and done.stdout.endswith("Failed shards: first\n")
+    assert project.recorded() == {"last"}
+    assert len(list(project.root.glob("build/results/*/*.xml"))) == 2
+
+
+def test_only_a_whole_pass_of_a_commit_is_recorded_and_it_skips_nothing(project):
+    project.commit()
+    project.run("quick", "--", "-R", "unit")
+    project.check_steps(QUICK)
+    assert project.recorded() == set()
+    for script, recorded in (("", {"quick"}), ("exit 1", set()), ("echo SKIPPED: no root", set()),
+                             ("touch page.md", set()), ("", set())):
+        project.write("unit.sh", script)
+        project.run("quick")
+        project.check_steps(QUICK)
+        assert project.recorded() == recorded, script
+
+
+def test_a_slow_case_runs_among_the_variants_instead_of_in_ci(project):
+    project.write("tests/more.cmake", "warren_test(marked PYTEST marked_test.py)")
+    project.write("tests/marked_test.py", MARKED)
+    for shard, status, cases in (("suites", 0, [{"plain"}]), ("variants", 1, [{"slow"}]),
+                                 ("timing-cluster", 0, [])):
+        done = project.run(shard, "--", "-R", "marked", WARREN_PRESET="release")
+        assert done.returncode == status, done.stdout
+        project.check_steps([{"build_suite_programs"}, *cases])
 
 
 def test_no_test_runs_after_a_failed_build(project):
-    project.write("build_units.sh", "exit 1")
-    done = project.run(WARREN_BUILD_JOBS="2")
-    assert done.returncode == 1
-    assert "unit" not in (project.root / "steps").read_text().split()
+    project.write("build_for-quick.sh", "exit 1")
+    assert project.run("quick").returncode == 1
+    project.check_steps(QUICK[:1])
 
 
 @pytest.mark.parametrize("name, script, arguments", [
-    ("build_codec_tests", "exit 1", ["codecs"]),
-    ("unit", 'echo SUMMARY: race > "build/release/results/race.1"', ["unit"]),
+    ("build_for-no-unity", "exit 1", ["no-unity"]),
+    ("unit", 'echo SUMMARY: race > "build/results/unit/race.1"', ["unit"]),
     ("unit", "", ["unit", "--", "-R", "no_such_test"]),
 ])
 def test_a_run_can_fail_without_a_failed_test(project, name, script, arguments):
@@ -198,7 +208,7 @@ def test_a_skip_in_the_middle_of_long_output_is_listed_and_fails_in_ci(project):
     assert project.run("unit", CI="true").returncode == 1
 
 
-@pytest.mark.parametrize("arguments", ["units", "quick unit", "quick -- -R x", "quick full"])
+@pytest.mark.parametrize("arguments", ["units", "-- -R x", "quick full"])
 def test_wrong_arguments_are_refused(project, arguments):
     done = project.run(*arguments.split())
     assert done.returncode == 64

@@ -18,7 +18,7 @@ phase() {
   echo "$(date +%s) $ticks $1" >> "$WARREN_TEST_PHASES"
 }
 
-# Prints the time of each phase, and the ten slowest tests of the given build directory.
+# Prints the time of each phase, and the ten slowest tests in the given folders of results.
 report_times() {
   ((owns_report)) || return 0
   phase end
@@ -33,9 +33,8 @@ report_times() {
        { last = $0; name = substr($0, length($1 $2 $3) + 4) }
        END { row(first, last, "total") }' "$WARREN_TEST_PHASES"
   rm -f "$WARREN_TEST_PHASES"
-  compgen -G "$1/results/*.xml" >/dev/null || return 0
   echo "The ten slowest tests:"
-  sed -n 's/^[[:space:]]*<testcase name="\([^"]*\)".* time="\([0-9.]*\)".*/\2 \1/p' \
-    "$1"/results/*.xml |
+  find "$@" -name '*.xml' -exec cat {} + |
+    sed -n 's/^[[:space:]]*<testcase name="\([^"]*\)".* time="\([0-9.]*\)".*/\2 \1/p' |
     sort -rn | awk 'NR <= 10 { printf "  %3d:%02d  %s\n", $1 / 60, $1 % 60, $2 }'
 }

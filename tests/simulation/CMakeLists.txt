@@ -11,28 +11,35 @@ endif()
 add_executable(simulation)
 set_target_properties(simulation PROPERTIES LINKER_LANGUAGE CXX)
 target_link_libraries(simulation PRIVATE simulation_objects)
+warren_link_optimised_first(simulation service cluster queue_group raft_group queue raft session)
 
 # A range of seeds uses all cores.
 include(ProcessorCount)
 ProcessorCount(cores)
-add_test(NAME simulation COMMAND simulation --seeds 1..100 --check-cases)
-add_test(NAME simulation_more_seeds COMMAND simulation --seeds 101..150)
-# Only `tests/run full` runs these two.
-add_test(NAME simulation_further_seeds CONFIGURATIONS Full
-  COMMAND simulation --seeds 151..1000 --check-cases)
-add_test(NAME simulation_new_seeds CONFIGURATIONS Full
-  COMMAND simulation --new-seeds 200 --check-cases)
+function(warren_simulation name shards)
+  warren_test(${name} COMMAND simulation ${ARGN} SHARDS ${shards} PROPERTIES PROCESSORS ${cores} COST 200)
+endfunction()
+warren_simulation(simulation_first_seeds "quick;asan-nodes" --seeds 1..20)
+warren_simulation(simulation simulation --seeds 21..150 --check-cases)
+warren_simulation(simulation_further_seeds seeds --seeds 151..700 --check-cases)
+warren_simulation(simulation_new_seeds seeds --new-seeds 200 --check-cases)
+foreach(profile membership moves logs_in_a_storm)
+  warren_simulation(simulation_of_${profile} seeds --seeds 1..200 --profile ${profile})
+endforeach()
 # Runs without faults have no violation, and fail because they miss rare cases.
-add_test(NAME simulation_without_faults
-  COMMAND simulation --seeds 1..20 --calm --check-cases --attempts 0)
-set_tests_properties(simulation simulation_more_seeds simulation_further_seeds simulation_new_seeds
-  simulation_without_faults PROPERTIES LABELS simulation TIMEOUT 3600 PROCESSORS ${cores})
-set_tests_properties(simulation PROPERTIES LABELS "simulation;quick")
+warren_simulation(simulation_without_faults simulation --seeds 1..20 --calm --check-cases --attempts 0)
 set_tests_properties(simulation_without_faults PROPERTIES
   PASS_REGULAR_EXPRESSION "never reached: crash .*, 0 with a violation: FAILED")
 
-# One program contains all mutations, and --mutation activates one of them. Its patched objects are
-# linked before the libraries, whose own versions of them are then not needed.
+# One program contains all mutations, and --mutation activates one of them.
+file(GLOB patches CONFIGURE_DEPENDS mutations/*.patch)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${patches})
+foreach(patch IN LISTS patches)
+  file(STRINGS ${patch} patched REGEX "^--- ")
+  list(TRANSFORM patched REPLACE "^--- " "")
+  list(APPEND mutated_sources ${patched})
+endforeach()
+list(REMOVE_DUPLICATES mutated_sources)
 set(folder ${CMAKE_CURRENT_BINARY_DIR}/mutations)
 list(TRANSFORM mutated_sources PREPEND ${folder}/ OUTPUT_VARIABLE copies)
 list(TRANSFORM mutated_sources PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE originals)
@@ -42,11 +49,19 @@ add_custom_command(OUTPUT ${copies} DEPENDS mutations/apply ${patches} ${origina
 set_source_files_properties(${copies} PROPERTIES HEADER_FILE_ONLY ON)
 add_executable(simulation_mutated ${copies})
 target_link_libraries(simulation_mutated PRIVATE simulation_objects)
-list(TRANSFORM mutated_sources REPLACE "(${library_folder}).*" "\\1" OUTPUT_VARIABLE libraries)
-list(REMOVE_DUPLICATES libraries)
-foreach(library IN LISTS libraries)
-  list(TRANSFORM mutated_in_${library} PREPEND ../mutations/ OUTPUT_VARIABLE sources)
-  warren_unit(unit mutated/${library} tests/simulation/mutation.h ${sources})
+target_compile_options(simulation_mutated PRIVATE ${light_options})
+
+# Each unit with a patched source is compiled again. These objects are linked before the libraries,
+# whose own versions of them are then not needed.
+list(JOIN mutated_sources | is_patched)
+foreach(source IN LISTS mutated_sources)
+  get_property(sources GLOBAL PROPERTY unit_of_${source})
+  if(NOT sources)
+    set(sources ${source})
+  endif()
+  list(GET sources 0 first)
+  list(TRANSFORM sources PREPEND ../mutations/ REGEX "^(${is_patched})$")
+  warren_unit(unit mutated/${first} tests/simulation/mutation.h ${sources})
   target_sources(simulation_mutated PRIVATE ${unit})
 endforeach()
 
@@ -57,13 +72,11 @@ foreach(patch ${patches})
   if(NOT text MATCHES "^Caught by: ([^\n]+)\nRare case: ([^\n]+)\n")
     message(FATAL_ERROR "${patch} must begin with a line 'Caught by: ' and a line 'Rare case: '.")
   endif()
-  add_test(NAME mutation_${name} COMMAND simulation_mutated --mutation ${name}
-           --case "${CMAKE_MATCH_2}" --seeds 1..300 --expect "${CMAKE_MATCH_1}")
-  set_tests_properties(mutation_${name} PROPERTIES LABELS simulation TIMEOUT 1800)
+  warren_test(mutation_${name} SHARDS simulation COMMAND simulation_mutated --mutation ${name}
+    --case "${CMAKE_MATCH_2}" --seeds 1..300 --expect "${CMAKE_MATCH_1}")
 endforeach()
 
 # Without a mutation, nothing is caught.
-add_test(NAME mutation_none COMMAND simulation_mutated --case "synced writes lost" --seeds 1..2
-         --expect "votes, but may lack synced writes")
-set_tests_properties(mutation_none PROPERTIES LABELS simulation
+warren_test(mutation_none COMMAND simulation_mutated --case "synced writes lost" --seeds 1..2
+  --expect "votes, but may lack synced writes" SHARDS simulation PROPERTIES
   PASS_REGULAR_EXPRESSION "NOT caught in 2 runs.*2 of them reached" FAIL_REGULAR_EXPRESSION "again:")

@@ -32,3 +32,10 @@ def test_each_step_is_one_call_of_a_script():
         assert not re.search(r"[;&|>`]|\$\(", command), command
         script = re.sub(r"\.devcontainer/run( --privileged)?", "", command).split()[0]
         assert (ROOT / script).is_file() and os.access(ROOT / script, os.X_OK), command
+
+
+def test_each_shard_is_a_job_of_the_full_run():
+    table = (ROOT / "tests/runner/shards.txt").read_text()
+    shards = re.findall(r"(?m)^([\w-]+) +(?:ci|full) ", table)
+    [jobs] = re.findall(r"shard: \[([^]]+)]", (ROOT / ".github/workflows/full.yml").read_text())
+    assert jobs.replace(",", " ").split() == shards

@@ -74,7 +74,11 @@ class Compose:
     def build(self):
         base_image.provide()
         if not (programs := built_programs()):
-            self.run("build", "warren-1", limit_s=3600)  # one image for all three
+            try:
+                self.run("up", "--build", "--detach", limit_s=5400)  # as in the README
+                self.await_serving()
+            finally:
+                self.down(volumes=True)
             return
         folder = ROOT / "build/image"
         folder.mkdir(parents=True, exist_ok=True)

@@ -3,11 +3,11 @@
 program that takes whatever is free, to the last byte. No node may end; none may lose what it
 confirmed; and consumers, purges and deletes go on while publishers are blocked.
 
-    full_disk.py [--long] [--programs DIRECTORY]
+    full_disk.py [--long] [--update-doc] [--programs DIRECTORY]
 
 The disks are file systems in memory (tmpfs), which only root may mount: without root it says so and
 ends with 77, which ctest shows as skipped. --long fills and empties the disks three times, with
-nodes killed meanwhile, and writes its row of the fault table (docs/internals/benchmarks.md).
+nodes killed meanwhile. --update-doc writes its row of faults in docs/internals/benchmarks.md.
 """
 
 import argparse
@@ -358,6 +358,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--long", action="store_true")
+    parser.add_argument("--update-doc", action="store_true")
     parser.add_argument("--programs", default=BUILD, type=pathlib.Path)
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("full_disk.py: ended by SIGTERM"))
@@ -366,7 +367,7 @@ def main():
         return SKIPPED
     story, rounds = Story(options), 3 if options.long else 1
     broken = story.run(rounds)
-    if options.long:
+    if options.update_doc:
         fault_table.put_untimed("three disks of 1,400 MiB filled by a publisher, then to the last "
                                 "byte by another program; all nodes killed there",
                                 rounds, story.confirmed, len(broken))

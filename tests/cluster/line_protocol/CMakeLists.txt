@@ -5,7 +5,4 @@ add_executable(warren-server-line ${sources} ${CMAKE_SOURCE_DIR}/broker/node/sto
 target_compile_options(warren-server-line PRIVATE -O0)
 target_link_libraries(warren-server-line PRIVATE node)
 
-add_test(NAME cluster_line_protocol COMMAND ${python} -m pytest -x -q ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(cluster_line_protocol PROPERTIES
-  LABELS cluster TIMEOUT 900 ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
-warren_use_four_reactors(cluster_line_protocol)
+warren_test(cluster_line_protocol PYTEST . FOUR_REACTORS SHARDS suites tsan)

@@ -3,3 +3,4 @@
 add_executable(warren-server-power-cut ${CMAKE_SOURCE_DIR}/broker/main.cpp store_options.cpp
   still_disk.cpp)
 target_link_libraries(warren-server-power-cut PRIVATE node ${JEMALLOC})
+warren_link_optimised_first(warren-server-power-cut)

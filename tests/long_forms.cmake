@@ -1,0 +1,78 @@
+# The suites that only the shards of `tests/run full` have, by shard. Each shard should take about an
+# hour on two cores, with its build.
+
+# Registers each file or folder as a pytest suite, named after its path.
+function(warren_long_forms shard)
+  foreach(path IN LISTS ARGN)
+    string(REGEX REPLACE "(_test)?\\.py$" "" name ${path})
+    string(REPLACE / _ name ${name})
+    warren_test(${name} PYTEST ${path} -rPfEs SHARDS ${shard})
+  endforeach()
+endfunction()
+
+warren_long_forms(clients interop/jms interop/auth/subjects_long.py
+  interop/federation/rabbitmq312_long.py interop/differential/other_rabbitmq_long.py)
+# The first installs compilers and runtimes, which the second uses too.
+warren_test(clients_all SCRIPT interop/clients/run.py SHARDS clients)
+warren_test(manual_other_languages PYTEST manual/other_languages_test.py SHARDS clients
+  PROPERTIES DEPENDS clients_all)
+
+# Only these check what a cluster refuses below feature level 3.
+foreach(level 1 2)
+  set(release SHARDS old-releases ENV WARREN_TEST_RELEASED_LEVEL=${level})
+  warren_test(mixed_versions_level_${level} SCRIPT cluster/mixed_versions.py ${release})
+  warren_test(members_level_${level} PYTEST cluster/members ${release})
+endforeach()
+
+warren_long_forms(migration interop/moving_in/move_long.py interop/moving_in/move_streams_long.py)
+warren_test(transitions_long PYTEST cluster/transitions --seeds 2..5 RELEASED SHARDS migration)
+
+# In a shorter run, the caches are still filling.
+warren_test(soak SCRIPT cluster/soak/soak.py --minutes 60 SHARDS soak)
+
+warren_test(survival_long SCRIPT cluster/survival.py --rounds 2 SHARDS faults)
+warren_test(survival_tls SCRIPT cluster/survival_short.py ENV WARREN_TEST_TLS=1 SHARDS faults)
+foreach(seconds 1 60 180)
+  warren_test(partitions_of_${seconds}_s SHARDS faults
+    SCRIPT cluster/survival.py --fault cut_off --fault no_network --silence ${seconds})
+endforeach()
+
+warren_long_forms(members cluster/federation_sites)
+warren_test(random_faults_long SCRIPT cluster/members/random_faults.py --seed 2 --runs 10 SHARDS members)
+warren_test(random_faults_tls SCRIPT cluster/members/random_faults.py ENV WARREN_TEST_TLS=1 SHARDS members)
+warren_test(slow_names_long SCRIPT cluster/members/slow_names.py --delay 8 SHARDS members)
+warren_test(sick_node_long PYTEST cluster/sick_node --repetitions 500 SHARDS members)
+
+warren_long_forms(disks cluster/moves/backups_and_load_long.py)
+warren_test(full_disk_long SCRIPT cluster/disks/full_disk.py --long SHARDS disks)
+warren_test(resize_long SCRIPT cluster/members/resize.py --mib 2048 SHARDS disks)
+warren_test(catch_up_long SCRIPT cluster/catch_up.py --mib 5120 SHARDS disks)
+warren_test(away_long SCRIPT cluster/away.py --groups 8 --mib 1200 SHARDS disks)
+
+warren_long_forms(overload interop/overload/overload_test.py interop/overload/large_message_test.py
+  interop/overload/many_queues_test.py interop/overload/memory_long.py interop/tls/cost_long.py
+  interop/kafka/kafka_slow_consumers_long.py)
+warren_test(memory_budget_long PYTEST interop/overload/memory_budget_test.py ENV WARREN_TEST_SCALE=10
+  SHARDS overload)
+
+warren_long_forms(scale interop/kafka/many_topics_long.py interop/kafka/compaction_long.py
+  interop/mqtt/mqtt_management_long.py web/scale_long.py)
+warren_test(metrics_long SCRIPT interop/moving_in/metrics_long.py queues SHARDS scale)
+warren_test(shared_machine_long SCRIPT cluster/shared_machine.py --connections 15000 SHARDS scale)
+warren_test(screenshots SCRIPT web/screenshots.py ${CMAKE_BINARY_DIR}/screenshots SHARDS scale)
+
+warren_long_forms(streams interop/stream_protocol/leader_kills_long.py
+  interop/stream_protocol/consumer_faults_long.py interop/kafka/leader_kills_long.py
+  interop/kafka/group_faults_long.py interop/kafka/applications_long.py interop/kafka/java_tools_long.py)
+
+warren_long_forms(non-root manual/non_root_long.py)
+
+# The README's Compose command compiles this image. The next shard copies the host's programs into it.
+warren_test(image PYTEST cluster/containers/compose_test.py cluster/containers/image_test.py
+  cluster/containers/replacement_test.py ENV WARREN_TEST_IMAGE=source SHARDS image)
+
+warren_long_forms(containers cluster/containers/replacement_long.py manual/install_pages_long.py)
+# Their cases for Kubernetes use the cluster that kubectl points at, so they are manual checks.
+warren_test(kafka_containers PYTEST cluster/containers/kafka_containers_long.py -k "not kubernetes"
+  SHARDS containers)
+warren_test(failover_page PYTEST manual/failover_page_long.py -k "not kubernetes" SHARDS containers)
