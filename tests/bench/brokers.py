@@ -18,7 +18,7 @@ import api
 import rabbitmq42
 from certificates import Authority
 from cloud import CLUSTER_OFFSET
-from stream_cluster import StreamCluster
+from kafka_cluster import KafkaCluster
 from warren_cluster import BUILD, Cluster, wait_until
 
 MOSQUITTO = shutil.which("mosquitto") or shutil.which("/usr/sbin/mosquitto")
@@ -30,7 +30,7 @@ class Nodes:
     pids: list[int]
     uris: list[str]  # for warren-perf
     is_rabbitmq: bool = False
-    # The first node's ports for "mqtt", "stomp" and "stream", if they are enabled.
+    # The first node's ports for "mqtt", "stomp", "stream" and "kafka", if they are enabled.
     plugin_ports: dict[str, int] = dataclasses.field(default_factory=dict)
 
 
@@ -43,7 +43,7 @@ def uris(ports: list[int], cacertfile: pathlib.Path | None = None) -> list[str]:
 def warren(build: pathlib.Path, port: int, tls: bool = False,
            environment: dict[str, str] | None = None, plugins: bool = False,
            reactors: int = 0) -> Iterator[Nodes]:
-    kind = StreamCluster if plugins else Cluster
+    kind = KafkaCluster if plugins else Cluster
     cluster = kind(base_port=port, programs=build.resolve(),
                    settings=[f"warren.reactors={reactors}"])
     try:
@@ -53,8 +53,9 @@ def warren(build: pathlib.Path, port: int, tls: bool = False,
         ports = [cluster.port(node) for node in (1, 2, 3)]
         secure = uris([port - 1, port - 2, port - 3], cluster.data / "certificates/clients/ca.pem")
         plugin_ports = ({"mqtt": cluster.mqtt_address(1)[1], "stomp": cluster.stomp_address(1)[1],
-                         "stream": cluster.stream_address(1)[1]}
-                        if isinstance(cluster, StreamCluster) else {})
+                         "stream": cluster.stream_address(1)[1],
+                         "kafka": cluster.kafka_address(1)[1]}
+                        if isinstance(cluster, KafkaCluster) else {})
         yield Nodes(ports, [node["pid"] for node in cluster.status()],
                     secure if tls else uris(ports), plugin_ports=plugin_ports)
     finally:
