@@ -122,6 +122,7 @@ def test_a_copied_configuration_takes_nobodys_place(cluster, tmp_path):
     assert ready(cluster, 2) == (200, "")
 
 
+@pytest.mark.timing
 def test_a_node_without_a_majority_is_alive_and_not_ready(cluster):
     all_ready(cluster)
     cluster.hang(1)
@@ -192,6 +193,7 @@ def terminate(cluster, node):
     os.kill(cluster.status()[node - 1]["pid"], signal.SIGTERM)
 
 
+@pytest.mark.timing
 def test_a_roll_that_is_too_quick_goes_on_serving(cluster):
     all_ready(cluster)
     with connect(cluster, 3) as connection:
@@ -218,6 +220,7 @@ def test_a_roll_that_is_too_quick_goes_on_serving(cluster):
         connection.channel().queue_delete("rolled")
 
 
+@pytest.mark.timing
 def test_when_all_stop_none_waits(cluster):
     all_ready(cluster)
     began = time.monotonic()

@@ -1,36 +1,46 @@
 """Limits on times and rates, which hold only on an idle machine.
 
-They apply with WARREN_TEST_TIMING=1, which `tests/run full` sets for the suites with the ctest
-label `timing`. Other runs have only deadlines for hangs. That something does not happen too early
-holds on any machine, so such a check does not go through this module.
+They apply with WARREN_TEST_TIMING=1, which the timing shard sets. Other runs have only deadlines
+for hangs. That shard selects pytest's cases by the marker `timing`, so a case that reaches a limit
+without the marker fails in every run.
+
+That something does not happen too early holds on any machine, so such a check does not go through
+this module.
 """
 
 import os
 import time
 from collections.abc import Callable
 
-ENABLED = os.environ.get("WARREN_TEST_TIMING") == "1"
+ENABLED = os.environ.get("WARREN_TEST_TIMING") == "1"  # for scripts; a case calls limits_apply()
 HANG_S = 60
+lacks_marker = False  # set by tests/conftest.py
+
+
+def limits_apply() -> bool:
+    assert not lacks_marker, "no run applies this limit: use it in a case with the marker `timing`"
+    return ENABLED
 
 
 def at_most(measured: float, limit: float) -> bool:
     """For a time."""
-    return not ENABLED or measured <= limit
+    return not limits_apply() or measured <= limit
 
 
 def at_least(measured: float, limit: float) -> bool:
     """For a rate."""
-    return not ENABLED or measured >= limit
+    return not limits_apply() or measured >= limit
 
 
 def deadline(limit_s: float) -> float:
     """How long to wait for something that an idle machine must do within the limit."""
-    return limit_s if ENABLED else limit_s + HANG_S
+    return limit_s if limits_apply() else limit_s + HANG_S
 
 
 def may_have_passed(seconds: float, since: float) -> bool:
     """Excuses a test that looked too late for a state that lasts only so long, such as a message
-    before its TTL ends. `since` is a time.monotonic() from before the state began."""
+    before its TTL ends. `since` is a time.monotonic() from before the state began. Such a
+    check applies in every run that looks in time, so the marker is not enforced."""
     return not ENABLED and time.monotonic() - since >= seconds
 
 

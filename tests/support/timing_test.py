@@ -7,11 +7,21 @@ import timing
 @pytest.mark.parametrize("enabled", [False, True])
 def test_limits_apply_only_in_a_timed_run(monkeypatch, enabled):
     monkeypatch.setattr(timing, "ENABLED", enabled)
+    monkeypatch.setattr(timing, "lacks_marker", False)
     assert timing.at_most(1, 1) and timing.at_least(1, 1)
     assert timing.at_most(2, 1) == timing.at_least(1, 2) == (not enabled)
     assert (timing.deadline(2) == 2) == enabled
     assert timing.may_have_passed(1, time.monotonic() - 2) == (not enabled)
     assert not timing.may_have_passed(3600, time.monotonic())
+
+
+@pytest.mark.parametrize("enabled", [False, True])
+def test_a_limit_fails_in_a_case_without_the_marker(monkeypatch, enabled):
+    monkeypatch.setattr(timing, "ENABLED", enabled)
+    for limit in (lambda: timing.at_most(1, 1), lambda: timing.at_least(1, 1),
+                  lambda: timing.deadline(1)):
+        with pytest.raises(AssertionError, match="the marker `timing`"):
+            limit()
 
 
 def test_an_action_that_is_always_slow_fails(monkeypatch):

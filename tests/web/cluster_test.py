@@ -49,6 +49,7 @@ def test_a_group_reports_its_messages_and_log(ui, cluster):
     assert all(group["log_bytes"] > 0 for group in cluster.groups(1).values())
 
 
+@pytest.mark.timing
 def test_a_leader_is_chosen_and_its_failover_is_shown(ui, cluster):
     ui.open("/cluster")
     victim = 3 if cluster.leader_of("orders") == 2 else 2

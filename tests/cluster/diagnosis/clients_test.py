@@ -9,7 +9,6 @@ import pytest
 import released
 import timing
 from diagnosing import (
-    TOLERATED,
     api,
     await_finding,
     await_health,
@@ -17,6 +16,7 @@ from diagnosing import (
     findings,
     perf,
     repeating,
+    tolerated,
     untolerated,
 )
 from fleet import Fleet, Node
@@ -48,6 +48,7 @@ def bind_busy_queues(channel: BlockingChannel, arguments: dict[str, str]) -> Non
         channel.queue_bind(f"busy{number}", "amq.fanout")
 
 
+@pytest.mark.timing
 def test_a_healthy_busy_cluster_has_no_findings(fleet: Fleet) -> None:
     one, two, three = fleet.start(3)
     await_health(one)
@@ -65,10 +66,11 @@ def test_a_healthy_busy_cluster_has_no_findings(fleet: Fleet) -> None:
             assert untolerated(findings(three)) == set()
             time.sleep(0.25)
     assert load.returncode == 0
-    ignore = ["--ignore", ",".join(TOLERATED)] if TOLERATED else []
+    ignore = ["--ignore", ",".join(tolerated())] if tolerated() else []
     assert one.ctl("-q", "diagnose", *ignore) == "No problems found.\n"
 
 
+@pytest.mark.timing
 def test_the_classic_mistakes_are_found_and_shown_to_those_who_may_see_them(fleet: Fleet) -> None:
     one, two, three = fleet.start(3)
     for user, vhost in (("owner", "%2F"), ("neighbour", "other")):
@@ -125,7 +127,7 @@ def test_the_classic_mistakes_are_found_and_shown_to_those_who_may_see_them(flee
         assert f"{row['action']}\n  See: docs/monitor/troubleshooting.md#{row['kind']}\n" in text
         with urllib.request.urlopen(f"http://{one.host}:{api(one).port}/{row['help']}") as page:
             assert f'id="{row["help"].partition("#")[2]}"' in page.read().decode()
-    one.ctl("diagnose", "--ignore", ",".join([*TOLERATED, *(kind for kind, _ in expected)]))
+    one.ctl("diagnose", "--ignore", ",".join([*tolerated(), *(kind for kind, _ in expected)]))
 
 
 def test_many_findings_in_one_vhost_do_not_hide_those_of_another(fleet: Fleet) -> None:
@@ -145,6 +147,7 @@ def test_many_findings_in_one_vhost_do_not_hide_those_of_another(fleet: Fleet) -
         "unroutable_dropped") == 100
 
 
+@pytest.mark.timing
 @pytest.mark.skipif(released.LEVEL < 2,
                     reason="not applicable: the first release does not report queue lengths")
 def test_a_cluster_with_released_nodes_is_diagnosed(fleet: Fleet) -> None:

@@ -13,9 +13,6 @@ from management import Management
 from warren_cluster import BUILD, HTTP_OFFSET, wait_until
 
 Finding = tuple[str, str | None]  # the kind, and the queue, node or vhost that it concerns
-# A busy machine can rightly cause these findings, so only a timed run expects their absence.
-TOLERATED = () if timing.ENABLED else (
-    "slow_fsync", "disk_stalled", "replica_lag", "node_down", "no_leader", "not_serving")
 
 
 def api(node: Node, login: str = "guest:guest") -> Management:
@@ -30,8 +27,15 @@ def findings(node: Node, login: str = "guest:guest") -> set[Finding]:
     return set(map(finding_of, api(node, login).get("warren/problems")))
 
 
+def tolerated() -> tuple[str, ...]:
+    """A busy machine can rightly cause these findings, so only a timed run expects none of them."""
+    return () if timing.limits_apply() else (
+        "slow_fsync", "disk_stalled", "replica_lag", "node_down", "no_leader", "not_serving")
+
+
 def untolerated(found: Iterable[Finding]) -> set[Finding]:
-    return {finding for finding in found if finding[0] not in TOLERATED}
+    kinds = tolerated()
+    return {finding for finding in found if finding[0] not in kinds}
 
 
 def await_finding(node: Node, kind: str, subject: str | None = None) -> None:

@@ -10,6 +10,7 @@ from diagnosing import api, await_finding, await_health, findings, perf, untoler
 from fleet import SECRET, Fleet
 
 
+@pytest.mark.timing
 def test_resources_are_reported_before_and_after_they_run_out(fleet: Fleet) -> None:
     node = fleet.nodes[0].start("warren.max_connections = 100").ready()
 

@@ -174,6 +174,7 @@ def await_resumption(sites: Sites, flows: list[Traffic], since: float, limit_s: 
     assert timing.at_most(seconds, limit_s)
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize(("role", "kind"), [
     *((role, kind) for role in (links_node, connected_upstream_node, upstream_leader,
                                 downstream_leader) for kind in KINDS),
@@ -185,6 +186,7 @@ def test_a_killed_node(sites: Sites, role: Role, kind: str) -> None:
         await_resumption(sites, flows, began, RESUME_S)
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize(("role", "kind"), [(links_node, "exchange"),
                                             (connected_upstream_node, "queue")])
 def test_a_frozen_node(sites: Sites, role: Role, kind: str) -> None:
@@ -195,6 +197,7 @@ def test_a_frozen_node(sites: Sites, role: Role, kind: str) -> None:
         await_flow(flows)
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_links_node_that_loses_its_cluster_and_is_then_killed(sites: Sites, kind: str) -> None:
     """It still receives messages that it cannot commit, so an early acknowledgement loses them."""
@@ -206,6 +209,7 @@ def test_a_links_node_that_loses_its_cluster_and_is_then_killed(sites: Sites, ki
         sites.down.kill(sites.victim.number)
 
 
+@pytest.mark.timing
 def test_a_silent_cut_between_the_sites(sites: Sites) -> None:
     def states() -> set[str]:
         return {row["status"] for row in sites.links().values()}

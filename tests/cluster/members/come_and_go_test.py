@@ -99,6 +99,7 @@ def test_drain_revive_and_leaders_that_come_back(fleet):
     one.ctl("-t", 0.5, "await_online_quorum_plus_one", code=TIMED_OUT)
 
 
+@pytest.mark.timing
 def test_copies_follow_zones_and_operators(fleet):
     nodes = one, two, three, four = fleet.nodes[:4]
     for node, zone in zip(nodes, "aabc", strict=True):

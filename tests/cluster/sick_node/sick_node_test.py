@@ -72,6 +72,7 @@ def leader_first(nodes):
 
 
 # In the first case the sick node leads queue groups, because the cluster is new.
+@pytest.mark.timing
 @pytest.mark.parametrize(("fault", "leads", "finding", "words"), [
     (cannot_write, False, "disk_stalled", "a write has waited"),
     (frozen, False, "node_down", "has not responded for"),

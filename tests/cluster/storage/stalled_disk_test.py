@@ -14,7 +14,6 @@ COUNT = 200
 # Entries soon leave the memory, and a group soon returns to its preferred leader.
 SETTINGS = ("warren.snapshot_after_bytes = 1048576", "warren.entry_cache_bytes = 1048576",
             "warren.lead_patience_ms = 1000")
-SECONDS = timing.deadline(3)  # until leaders have left a disk that hangs
 
 
 def body(number):
@@ -82,21 +81,23 @@ def nodes(fleet):
     return started
 
 
+@pytest.mark.timing
 def test_leaders_leave_a_disk_only_if_it_hangs_and_others_do_not(nodes, faults):
+    seconds = timing.deadline(3)  # until leaders have left a disk that hangs
     sick, healthy, _ = nodes
     before = leaders(healthy)
     with fault(faults, "reads", *nodes):
-        wait_until(lambda: all(map(unready_reason, nodes)), SECONDS, what="all to notice")
+        wait_until(lambda: all(map(unready_reason, nodes)), seconds, what="all to notice")
         time.sleep(1)
     wait_until(lambda: not any(map(unready_reason, nodes)), what="all to be ready")
     assert leaders(healthy) == before
     time.sleep(3)  # until the nodes stop reporting that stall
 
     with fault(faults, "reads", sick):
-        consume(healthy, SECONDS)
+        consume(healthy, seconds)
         assert healthy.queue("q")["leader"] != sick.name, "the backlog was not read from the disk"
-        wait_until(lambda: not leads(sick, healthy), SECONDS, what="all leaders to move")
-        wait_until(lambda: "a read has waited" in unready_reason(sick), SECONDS, what="a reason")
+        wait_until(lambda: not leads(sick, healthy), seconds, what="all leaders to move")
+        wait_until(lambda: "a read has waited" in unready_reason(sick), seconds, what="a reason")
         moved = leaders(healthy)
         time.sleep(3)
         assert leaders(healthy) == moved
@@ -113,7 +114,7 @@ def test_leaders_leave_a_disk_only_if_it_hangs_and_others_do_not(nodes, faults):
         channel = connection.channel()
         channel.confirm_delivery()
         channel.basic_publish("", "q", "confirmed without that disk")
-        wait_until(lambda: healthy.queue("q")["leader"] not in ("", sick.name), SECONDS,
+        wait_until(lambda: healthy.queue("q")["leader"] not in ("", sick.name), seconds,
                    what="the leader to move")
-        wait_until(lambda: "a write has waited" in unready_reason(sick), SECONDS, what="a reason")
+        wait_until(lambda: "a write has waited" in unready_reason(sick), seconds, what="a reason")
     wait_until(lambda: not unready_reason(sick), what="the node to be ready again")

@@ -60,6 +60,7 @@ def expect_death_to_be_noticed(victim, observer):
     wait_until(lambda: not has_queue(), interval=0.2, what="the dead node's queue to be deleted")
 
 
+@pytest.mark.timing
 def test_a_released_cluster_switches_node_by_node_under_load(fleet, ca):
     try:
         old = released.server()
@@ -99,6 +100,7 @@ def test_both_falls_back_and_moves_to_tls_when_the_files_are_repaired(fleet, ca,
     expect_death_to_be_noticed(three, one)
 
 
+@pytest.mark.timing
 def test_the_ca_is_replaced_under_load_without_a_lost_connection(fleet, ca, tmp_path):
     nodes, new_ca = fleet.nodes[:3], Authority(tmp_path / "new", "new")
     pairs, stolen = [ca.issue(f"w{node.number}") for node in nodes], ca.issue("stolen")

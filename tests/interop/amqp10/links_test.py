@@ -322,6 +322,7 @@ def test_an_alarm_stops_publishers_while_their_connection_consumes(cluster, peer
     client.expect("flow", where=lambda flow: flow.incoming_window > 0)
 
 
+@pytest.mark.timing
 def test_a_queue_without_a_quorum_withholds_credit_but_frames_are_read(cluster, peer, queue):
     client = peer()
     sender = client.sender(f"/queues/{queue}")

@@ -226,6 +226,7 @@ def test_anything_but_allow_falls_back_to_the_next_back_end() -> None:
         assert "password=" not in log_of(node)
 
 
+@pytest.mark.timing
 def test_a_listing_does_not_wait_once_for_each_vhost() -> None:
     with service(), running({**urls(), "auth_backends.1": "internal", "auth_backends.2": "http",
                              "auth_http.request_timeout": 2000}) as node:
@@ -259,6 +260,7 @@ def test_the_cache_keeps_what_was_allowed() -> None:
         assert requests_of("anna") == 4
 
 
+@pytest.mark.timing
 def test_a_cached_refusal_expires() -> None:
     with service() as requests, running({
             **urls(), "auth_backends.1": "cache", "auth_cache.cached_backend": "http",

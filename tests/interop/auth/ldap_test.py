@@ -232,6 +232,7 @@ def test_parallel_logins_on_shared_connections_do_not_mix(node: Node) -> None:
     assert codes == [case[2] for case in cases]
 
 
+@pytest.mark.timing
 def test_later_back_ends_do_not_wait_for_a_server_that_has_timed_out(slapd: Slapd) -> None:
     with running({**SIMPLE, "auth_backends.1": "cache", "auth_cache.cached_backend": "ldap",
                   "auth_backends.2": "internal", "auth_ldap.timeout": 2000,

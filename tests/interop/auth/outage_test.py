@@ -232,6 +232,7 @@ def test_probes_and_monitors_wait_for_no_vhost(node: Node, service: WebService, 
     assert {request.path for request in service.requests} == {"/user"}
 
 
+@pytest.mark.timing
 def test_devices_that_share_a_name_wait_for_each_other(service: WebService, node: Node) -> None:
     def connacks(prefix: str) -> list[int]:
         all_sent = threading.Event()

@@ -78,6 +78,7 @@ def spread(cluster: Cluster, remote: Site, down: Site) -> Site:
     return down
 
 
+@pytest.mark.timing
 def test_links_move_away_from_a_lost_node_and_back(
         cluster: Cluster, remote: Site, spread: Site, faults: None) -> None:
     for number, fail, recover in ((2, cluster.kill, cluster.resume),

@@ -2,12 +2,14 @@
 
 import time
 
+import pytest
 import timing
 from kafka_client import KafkaClient
 from kafka_group_peer import LIST, NOT_AVAILABLE, Member
 from warren_cluster import wait_until
 
 
+@pytest.mark.timing
 def test_a_group_without_a_quorum_answers_and_keeps_its_members(cluster, peer, topic, name):
     member = Member(peer(), name, topic)
     member.join_alone()

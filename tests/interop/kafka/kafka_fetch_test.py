@@ -148,6 +148,7 @@ def test_no_node_finds_a_confirmed_offset_out_of_range(reader, topic):
             assert offsets_in(client.answer()[0]) == [number]
 
 
+@pytest.mark.timing
 def test_a_fetch_waits_for_its_minimum_or_its_time(reader, create_topic):
     topic, writer = create_topic(2), reader()
     for node in (1, 2, 3):
@@ -295,6 +296,7 @@ def test_an_alarm_and_stalled_consumers_do_not_stop_a_fetch():
             assert offsets_in(client.fetch("t", [1])[0]) == [1]
 
 
+@pytest.mark.timing
 def test_a_frozen_leader_holds_up_only_its_partitions(cluster, reader, create_topic):
     topic, client = create_topic(6), reader(1)
     for partition in range(6):

@@ -264,6 +264,7 @@ def test_consumers_share_partitions_and_continue_at_committed_offsets(consumer, 
     await_shares([first], [4])
 
 
+@pytest.mark.timing
 def test_a_static_restart_and_a_killed_coordinator_cause_no_rebalance(cluster, peer, consumer, kill,
                                                                       create_topic, name):
     def listen(instance):

@@ -272,6 +272,7 @@ def test_a_restart_and_a_restore_keep_the_producers(single, name, tmp_path):
             assert outcomes(client, topic, pair(0), pair(6), pair(4)) == [0, "error 45", 4]
 
 
+@pytest.mark.timing
 def test_without_a_quorum_a_request_times_out_and_its_retry_is_stored_once(cluster, peer, topic):
     client = peer(1)
     assert write(client, topic, pair(0)).offset == 0
@@ -290,6 +291,7 @@ def test_without_a_quorum_a_request_times_out_and_its_retry_is_stored_once(clust
     assert outcomes(peer(2), topic, pair(2), pair(4)) == [2, 4]
 
 
+@pytest.mark.timing
 def test_a_leaders_kill_loses_doubles_and_reorders_nothing(cluster, create_topic):
     (pause,) = check_leader_kills(cluster, create_topic(PARTITIONS), 1)
     assert timing.at_most(pause, 1)

@@ -6,10 +6,12 @@ WARREN_TEST_KILLS sets another number.
 import os
 import statistics
 
+import pytest
 import timing
 from kafka_leader_kills import PARTITIONS, check_leader_kills
 
 
+@pytest.mark.timing
 def test_leader_kills_lose_double_and_reorder_nothing(cluster, create_topic):
     kills = int(os.environ.get("WARREN_TEST_KILLS", "20"))
     pauses = check_leader_kills(cluster, create_topic(PARTITIONS), kills)

@@ -15,6 +15,7 @@ from warren_cluster import HTTP_OFFSET
 MEMORY_LIMIT = 512 << 20
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize(("topics", "partitions"), [(1, 10_000), (10_000, 1)])
 def test_they_are_created_in_seconds_and_spread_over_the_nodes(topics, partitions):
     names = [f"topic.{number}" for number in range(topics)]

@@ -397,6 +397,7 @@ def test_reset_and_join() -> None:
         assert connect(two).basic_get("kept")[2] == b"m0"
 
 
+@pytest.mark.timing
 def test_shutdown_returns_when_the_process_has_ended() -> None:
     with Node(PORT + 9) as ending:
         run(ending, "rabbitmqctl await_startup")

@@ -88,6 +88,7 @@ def test_a_large_import_of_a_client_that_logs_in_when_it_is_asked_to(api: Manage
         assert reply.status == http.client.NO_CONTENT
 
 
+@pytest.mark.timing
 def test_a_node_that_hangs_does_not_hold_up_every_listing() -> None:
     cluster = Cluster(base_port=PORT + 5)
     api = Management(PORT + 10005)

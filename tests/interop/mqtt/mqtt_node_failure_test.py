@@ -34,6 +34,7 @@ def connect_with_wills(peer, topic):
         assert all(device.expect(CONNACK).reason == 0 for device in devices)
 
 
+@pytest.mark.timing
 def test_each_will_of_a_killed_node_is_sent_once_and_in_time(peer, channel, name, kill_node_3):
     channel.queue_declare(name, durable=True)
     channel.queue_bind(name, "amq.topic", name)

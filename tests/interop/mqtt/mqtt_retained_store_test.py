@@ -97,6 +97,7 @@ def test_a_subscriber_does_not_miss_a_concurrent_publish(vhost: Vhost, qos: int)
             pass  # the previous message can arrive both retained and live
 
 
+@pytest.mark.timing
 def test_the_limit_refuses_new_topics_until_one_expires(vhost: Vhost) -> None:
     vhost.retain({"kept": b"1"})
     vhost.ctl("set_vhost_limits", '{"max-retained-messages": 2}')

@@ -79,6 +79,7 @@ def flood_until_blocked(client, queue, most):
     return sent, blocked.is_set()
 
 
+@pytest.mark.timing
 def test_a_queue_in_memory_blocks_its_publisher_at_the_watermark(small):
     """Nothing but the alarm bounds a transient queue that cannot be paged out."""
     pids = {row["node"]: row["pid"] for row in small.status()}
@@ -124,6 +125,7 @@ def test_a_blocked_publisher_that_goes_is_noticed(small):
         wait_until(lambda: name not in listed(), what="the end of the blocked connection")
 
 
+@pytest.mark.timing
 def test_an_alarm_reaches_other_nodes_before_their_next_query(small):
     """Nodes without alarms query each other every four seconds, so only a notice is this quick."""
     wait_until(lambda: not alarms(small, 2), 20, what="the end of earlier alarms")
@@ -138,7 +140,7 @@ def test_an_alarm_reaches_other_nodes_before_their_next_query(small):
                 client.socket.settimeout(1)
                 client.expect(*wire.CONNECTION_BLOCKED)
             except TimeoutError:
-                assert not timing.ENABLED, "node 2 did not know of the alarm"
+                assert not timing.limits_apply(), "node 2 did not know of the alarm"
                 return False
             finally:
                 small.ctl(1, "set_disk_free_limit", "1MB")

@@ -47,12 +47,14 @@ WRONG_STARTS = {
 }
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("start", WRONG_STARTS, ids=lambda name: name.replace(" ", "-"))
 @pytest.mark.parametrize("node", (1, 2, 3))
 def test_wrong_protocol_header_is_answered_with_the_right_one_and_the_end(cluster, node, start):
     assert answer_to(cluster.port(node), WRONG_STARTS[start]) == wire.HEADER
 
 
+@pytest.mark.timing
 def test_thousands_of_garbage_connections_disturb_nobody(cluster):
     garbage = random.Random(11)
     with Watch(cluster, "garbage"):
@@ -61,6 +63,7 @@ def test_thousands_of_garbage_connections_disturb_nobody(cluster):
                 client.sendall(garbage.randbytes(garbage.randrange(1, 600)))
 
 
+@pytest.mark.timing
 def test_garbage_after_the_handshake_is_501(cluster):
     garbage = random.Random(13)
     with Watch(cluster, "garbage after the handshake"):
@@ -73,6 +76,7 @@ def test_garbage_after_the_handshake_is_501(cluster):
             client.close()
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("size", (wire.FRAME_MAX - 7, 1 << 24, 0xFFFFFFFF))
 def test_frame_larger_than_negotiated_is_501_at_once(cluster, size):
     """The answer comes from the size alone: nothing of the payload is awaited or kept."""
@@ -103,6 +107,7 @@ def announce_body(client, size):
     client.send(wire.frame(wire.CONTENT_HEADER, 1, struct.pack(">HHQH", 60, 0, size, 0)))
 
 
+@pytest.mark.timing
 def test_body_larger_than_max_message_size_is_refused_and_not_kept(cluster):
     with Watch(cluster, "bodies of 200 MB and a terabyte"):
         with Wire(cluster.port(2)).shake_hands().open_channel() as client:
@@ -118,6 +123,7 @@ def test_body_larger_than_max_message_size_is_refused_and_not_kept(cluster):
             assert code == 501 and "larger than" in text, (code, text)
 
 
+@pytest.mark.timing
 def test_half_open_connection_is_dropped_after_two_missed_heartbeats(cluster):
     """The peer's host vanished: nothing comes, nothing is reset."""
     with Watch(cluster, "half-open"):
@@ -140,6 +146,7 @@ def test_half_open_connection_is_dropped_after_two_missed_heartbeats(cluster):
             assert wire.HEARTBEAT in kinds, "the broker sent no heartbeats of its own"
 
 
+@pytest.mark.timing
 def test_handshake_that_stops_half_way_is_dropped(cluster):
     """Slow starters hold little and not for ever (handshake_timeout is 10 s)."""
     with Watch(cluster, "unfinished handshakes"):

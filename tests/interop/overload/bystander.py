@@ -138,7 +138,7 @@ class Watch:
         if kind is None:
             after = self.all_leaders()
             # On a busy machine a leader can miss its heartbeats for any other reason.
-            if timing.ENABLED and after != self.leaders:
+            if timing.limits_apply() and after != self.leaders:
                 wrong.append(f"an election: {json.dumps(self.leaders)} -> {json.dumps(after)}")
         report = "\n".join(lines + wrong)
         print(report)

@@ -75,6 +75,7 @@ def queue(cluster):
         connection.channel().queue_delete(name)
 
 
+@pytest.mark.timing
 def test_message_of_100_mb_arrives_intact(cluster, queue):
     body = random_body()
     with Watch(cluster, "a message of 100 MB", longest_wait=LONGEST_WAIT):
@@ -94,6 +95,7 @@ def test_message_of_100_mb_arrives_intact(cluster, queue):
                     channel.basic_nack(method.delivery_tag, requeue=True)
 
 
+@pytest.mark.timing
 def test_several_messages_of_100_mb_at_once(cluster, queue):
     bodies = [random_body() for _ in range(3)]
     with Watch(cluster, "three messages of 100 MB at once", longest_wait=LONGEST_WAIT):

@@ -29,6 +29,7 @@ def declare_some(cluster, node, numbers):
             client.expect(50, 11)
 
 
+@pytest.mark.timing
 def test_ten_thousand_durable_queues(cluster):
     # An earlier test has restarted a node. The return of its groups would count as an election.
     cluster.wait_for_preferred_leaders()
@@ -56,6 +57,7 @@ def test_ten_thousand_durable_queues(cluster):
         assert listed == COUNT
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("node", (1, 2, 3))
 def test_a_node_with_ten_thousand_queues_restarts(cluster, node):
     cluster.kill(node)

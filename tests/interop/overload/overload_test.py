@@ -76,6 +76,7 @@ def consume(client, queue, auto_ack):
     client.expect(60, 21)
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("size", (1024, 65536))
 @pytest.mark.parametrize("node", (1, 2))
 def test_publisher_faster_than_the_disk_is_slowed_down(cluster, node, size):
@@ -89,6 +90,7 @@ def test_publisher_faster_than_the_disk_is_slowed_down(cluster, node, size):
     delete(cluster, 1, queue)
 
 
+@pytest.mark.timing
 def test_several_publishers_faster_than_the_disk_are_slowed_down(cluster):
     queues = [fresh("flood") for _ in range(6)]
     for i, queue in enumerate(queues):
@@ -112,6 +114,7 @@ def test_several_publishers_faster_than_the_disk_are_slowed_down(cluster):
         delete(cluster, 3, queue)
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("auto_ack", (False, True), ids=("acks", "auto-ack"))
 @pytest.mark.parametrize("node", (1, 2))
 def test_consumer_that_stops_reading_costs_bounded_memory(cluster, node, auto_ack):
@@ -130,6 +133,7 @@ def test_consumer_that_stops_reading_costs_bounded_memory(cluster, node, auto_ac
     delete(cluster, 1, queue)
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("node", (1, 2))
 def test_consumer_without_prefetch_may_hold_everything(cluster, node):
     """Prefetch 0 is no limit: what bounds is what its socket has not taken, not what it holds."""
@@ -148,6 +152,7 @@ def test_consumer_without_prefetch_may_hold_everything(cluster, node):
     delete(cluster, 1, queue)
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("auto_ack", (False, True), ids=("acks", "auto-ack"))
 def test_many_consumers_that_stop_reading_cost_bounded_memory(cluster, auto_ack):
     """Each has a window of its own; together they have no more than one session's."""
@@ -167,6 +172,7 @@ def test_many_consumers_that_stop_reading_cost_bounded_memory(cluster, auto_ack)
         delete(cluster, 1, queue)
 
 
+@pytest.mark.timing
 def test_many_connections_and_channels(cluster):
     count = 1500
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)

@@ -33,6 +33,7 @@ def test_a_user_is_known_to_every_node_at_once(cluster, shop, connect):
         connect(3, **clerk())
 
 
+@pytest.mark.timing
 def test_a_vhosts_connections_are_counted_on_all_nodes(cluster, shop, connect):
     cluster.ctl(1, "-p", shop, "set_vhost_limits", '{"max-connections": 2}')
     first = connect(1, **clerk())

@@ -135,6 +135,7 @@ def test_who_is_gone_gets_nothing_and_the_reply_comes_back(connect, asking, answ
     assert closed.value.reply_code == 404
 
 
+@pytest.mark.timing
 def test_a_killed_asker_costs_a_few_seconds_and_no_more(cluster, connect):
     queue = fresh("rpc")
     server = connect(1).channel()

@@ -45,6 +45,7 @@ def queue(cluster, connect):
     connect(1).channel().queue_delete("stop")
 
 
+@pytest.mark.timing
 def test_leads_nothing_any_more_when_it_says_goodbye(cluster, connect, queue):
     stopped = cluster.number_of(cluster.groups(1)[GROUP]["leader"])
     name, other = cluster.node(stopped)["name"], stopped % 3 + 1
@@ -76,6 +77,7 @@ def test_leads_nothing_any_more_when_it_says_goodbye(cluster, connect, queue):
     assert confirmed <= ready <= confirmed + 2
 
 
+@pytest.mark.timing
 def test_what_lived_on_it_alone_is_gone_with_it(cluster, connect):
     """Unless the node says that it goes, the name is free only when it is declared dead."""
     def is_free_at_once():

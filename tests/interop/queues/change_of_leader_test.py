@@ -75,6 +75,7 @@ def test_the_first_consumer_by_priority_is_first_for_the_next_leader(cluster, co
         cluster.wait_for_leaders(2)
 
 
+@pytest.mark.timing
 def test_a_consumer_is_late_by_its_own_clock_whoever_leads(cluster, connect):
     queue = names(1)[0]
     owner = cluster.connect(2).channel()
@@ -121,6 +122,7 @@ def get(channel, queue):
     return method.delivery_tag, headers.get("x-acquired-count"), headers.get("x-delivery-count")
 
 
+@pytest.mark.timing
 def test_time_without_use_and_returns_are_counted_on(cluster, connect):
     unused, quorum = names(2)
     channel = cluster.connect(2).channel()

@@ -49,6 +49,7 @@ def test_a_key_is_taken_once_and_confirmed_each_time(channel, kind):
     assert ready(channel, queue) == 6
 
 
+@pytest.mark.timing
 def test_a_key_is_known_after_its_message_is_consumed_and_for_its_time(channel):
     queue = make_queue(channel, cache_ttl=1500)
     began = time.monotonic()

@@ -69,6 +69,7 @@ def levels(cluster):
         cluster.ctl(1, "clear_policy", name)
 
 
+@pytest.mark.timing
 def test_a_level_is_a_number_or_a_name(channel, queue):
     began = time.monotonic()
     for body, value in (("name", "1s"), ("number", 1), ("at once", 0), ("long", "10m"),
@@ -92,6 +93,7 @@ def test_what_comes_is_not_delayed_again(channel, queue):
     assert ready(channel, queue) == 1
 
 
+@pytest.mark.timing
 def test_milliseconds_count_beside_a_level(channel, queue):
     began = time.monotonic()
     channel.basic_publish("", queue, "a", level("2h", **{"x-delay": 200}))
@@ -99,6 +101,7 @@ def test_milliseconds_count_beside_a_level(channel, queue):
     wait_until(lambda: ready(channel, queue) == 1, what="the message to be ready")
 
 
+@pytest.mark.timing
 def test_an_exchange_has_the_levels_of_its_policy(channel, queue, levels):
     exchange = levels("soon=300ms later=900ms")
     channel.exchange_declare(exchange, "x-delayed-message", durable=True,

@@ -33,6 +33,7 @@ def take(channel, queue, since=None):
     return got[0], got[1], time.monotonic() - began
 
 
+@pytest.mark.timing
 @every_kind
 def test_what_is_rejected_waits_longer_each_time(connect, kind):
     channel = connect(1).channel()
@@ -48,6 +49,7 @@ def test_what_is_rejected_waits_longer_each_time(connect, kind):
         channel.basic_reject(method.delivery_tag, requeue=True)
 
 
+@pytest.mark.timing
 def test_a_factor_makes_it_grow_faster(connect):
     channel = connect(1).channel()
     queue = make_queue(channel, delayed_retry_type="all", delayed_retry_min=100,
@@ -61,6 +63,7 @@ def test_a_factor_makes_it_grow_faster(connect):
         channel.basic_reject(method.delivery_tag, requeue=True)
 
 
+@pytest.mark.timing
 def test_others_are_served_meanwhile(connect):
     channel = connect(1).channel()
     queue = make_queue(channel, delayed_retry_type="all", delayed_retry_min=600)
@@ -93,6 +96,7 @@ def test_what_fails_too_often_is_a_dead_letter_without_a_wait(connect, kind):
     assert properties.headers["x-first-death-reason"] == "delivery_limit"
 
 
+@pytest.mark.timing
 def test_the_wait_outlives_the_leader_and_the_consumer(cluster, connect):
     lost = cluster.connect(2).channel()  # dies with its node
     queue = make_queue(lost, delayed_retry_type="failed", delayed_retry_min=6000)

@@ -48,6 +48,7 @@ def arrivals(channel, queue, count, timeout=60):
     return seen
 
 
+@pytest.mark.timing
 @every_kind
 def test_what_is_delayed_comes_by_when_it_is_due(channel, kind):
     queue = fresh("delayed")
@@ -157,6 +158,7 @@ def test_a_time_to_live_begins_when_the_message_is_ready(channel):
     wait_until(lambda: ready(channel, queue) == 0, what="the message to expire")
 
 
+@pytest.mark.timing
 def test_a_transaction_delays_from_its_commit(connect):
     channel = connect(1).channel()
     queue = fresh("tx")
@@ -182,6 +184,7 @@ def test_a_large_message_is_delayed_whole(channel):
     assert came == body and header == -700
 
 
+@pytest.mark.timing
 def test_delays_outlive_their_leader(cluster, connect):
     queue = fresh("outlives")
     channel = cluster.connect(2).channel()  # dies with its node

@@ -107,6 +107,7 @@ def test_a_higher_priority_has_its_choice(connect):
     everything.read([i for i in range(30) if i % 3 != 0])
 
 
+@pytest.mark.timing
 def test_what_nobody_wants_expires_and_counts(connect):
     connection = connect(3)
     channel = connection.channel()

@@ -55,6 +55,7 @@ def get_all(channel, queue):
         bodies.append(body)
 
 
+@pytest.mark.timing
 @every_kind
 def test_a_message_goes_when_its_time_is_over(declare, kind):
     channel, queue = declare(kind, message_ttl=300)
@@ -162,6 +163,7 @@ def test_a_queue_without_priorities_keeps_the_order(declare, kind):
     assert get_all(channel, queue) == [b"1", b"9", b"5"]
 
 
+@pytest.mark.timing
 @every_kind
 def test_an_unused_queue_goes(cluster, declare, kind):
     def declare_and_use():
@@ -180,6 +182,7 @@ def test_an_unused_queue_goes(cluster, declare, kind):
     assert took > 0.4 and timing.at_most(took, 5)
 
 
+@pytest.mark.timing
 @every_kind
 def test_a_queue_with_a_consumer_does_not_expire(declare, kind):
     def declare_and_consume():
@@ -205,6 +208,7 @@ def test_a_poisonous_message_goes_over_its_limit(declare, kind):
     assert channel.basic_get(queue)[0] is None
 
 
+@pytest.mark.timing
 def test_limits_outlive_their_leader(cluster, connect):
     names = [f"outlive-{uuid.uuid4().hex[:8]}" for _ in range(4)]
     timed, short, urgent, strict = names

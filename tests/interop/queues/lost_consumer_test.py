@@ -4,6 +4,7 @@ import time
 import uuid
 
 import pika
+import pytest
 import timing
 from warren_cluster import wait_until
 
@@ -15,6 +16,7 @@ def leader_and_other(cluster):
     return leader, leader % 3 + 1
 
 
+@pytest.mark.timing
 def test_it_comes_back_counted_after_the_time_that_its_queue_gives(cluster, connect):
     home, victim = leader_and_other(cluster)
     channel = connect(home).channel()

@@ -36,6 +36,7 @@ def test_a_stream_follows_changes_with_its_users_permissions(api, channel, tenan
             assert next(own.events())[0] == "ping"
 
 
+@pytest.mark.timing
 def test_an_action_refreshes_only_the_streams_of_its_user(api, tenant, name):
     session, path = WebSession(api.port).sign_in(), f"policies/{name}"
     began = time.monotonic()
@@ -81,6 +82,7 @@ def test_any_node_drains_and_revives_another(cluster, apis):
     assert apis[1].ask("POST", "warren/members/drain", {"node": "unknown"}).status == 400
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("fault", [signal.SIGSTOP, signal.SIGKILL])
 def test_a_failure_shows_within_two_seconds_and_then_its_election(cluster, apis, fault):
     api, session = apis[1], WebSession(apis[3].port).sign_in()
