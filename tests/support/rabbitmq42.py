@@ -2,15 +2,12 @@
 AMQP at `port` and the HTTP API 10000 above it, and takes the next two ports too. `version` selects
 another release."""
 
-import os
 import pathlib
 import subprocess
 from collections.abc import Iterable
-from typing import Self
 
 import conda_forge
 import rabbitmq
-from api import HTTP_OFFSET
 
 HOME = conda_forge.CACHE / "rabbitmq-4.2"
 PROGRAMS = HOME / "lib/rabbitmq/sbin"
@@ -27,22 +24,7 @@ class RabbitMQ(rabbitmq.RabbitMQ):
 
     def __init__(self, port: int, plugins: Iterable[str] = (), config: str = "",
                  version: str = "4.2") -> None:
-        self.home = fetch(version)
-        super().__init__(port)
-        self.plugins, self.config = ["rabbitmq_management", *plugins], config
-
-    def environment(self) -> dict[str, str]:
-        return super().environment() | {"PATH": f"{self.home / 'bin'}:{os.environ['PATH']}"}
-
-    def start(self) -> Self:
-        (self.data / "rabbitmq.conf").write_text(
-            rabbitmq.CONFIG.format(amqp=self.port, http=self.port + HTTP_OFFSET) + self.config)
-        (self.data / "environment").touch()
-        (self.data / "plugins").write_text(f"[{','.join(self.plugins)}].\n")
-        self.launch_epmd()
-        self.launch("server", [str(self.home / "lib/rabbitmq/sbin/rabbitmq-server")])
-        self.wait_until_it_serves()
-        return self
+        super().__init__(port, fetch(version), ["rabbitmq_management", *plugins], config)
 
     def evaluate(self, erlang: str) -> None:
         subprocess.run([self.home / "lib/rabbitmq/sbin/rabbitmqctl", "eval", erlang],
@@ -52,13 +34,3 @@ class RabbitMQ(rabbitmq.RabbitMQ):
         subprocess.run([self.home / "lib/rabbitmq/sbin/rabbitmq-plugins", "--quiet",
                         "enable" if is_on else "disable", name],
                        env=self.environment(), check=True, timeout=600)
-
-    def __enter__(self) -> Self:
-        try:
-            return self.start()
-        except BaseException:
-            self.stop()
-            raise
-
-    def __exit__(self, *_: object) -> None:
-        self.stop()

@@ -194,11 +194,7 @@ def test_a_node_that_stays_down_is_no_success(cluster):
 
 
 def test_it_needs_only_amqp_from_rabbitmq():
-    rabbit = RabbitMQ(RABBITMQ_PORT)
-    try:
-        rabbit.start()
+    with RabbitMQ(RABBITMQ_PORT):
         result = run(f"amqp://127.0.0.1:{RABBITMQ_PORT}", "--duration", 1)
         assert result["verdict"] == "passed" and result["confirmed"] > 0
         assert api.call(RABBITMQ_PORT, "GET", "queues") == (200, [])
-    finally:
-        rabbit.stop()

@@ -6,8 +6,9 @@ from urllib.parse import quote
 from certificates import Authority
 from logins import OWN_PORT, external, tls_settings
 from management import Management
-from rabbitmq42 import HTTP_OFFSET, RabbitMQ
+from rabbitmq42 import RabbitMQ
 from subjects import SPELLINGS, issue_for
+from warren_cluster import HTTP_OFFSET
 
 
 def test_rabbitmq_logs_each_subject_in_under_the_expected_name(tmp_path: Path) -> None:

@@ -6,26 +6,16 @@ import os
 
 import pytest
 from contest import Contest
+from rabbitmq import why_not_pinned
 from replicated import replicated
-
-IMITATED = "3.10."  # Debian 12's; another version differs by itself
-OTHERS_ALLOWED = os.environ.get("WARREN_TEST_OTHER_RABBITMQ") == "1"  # README.md tells what it does
-
-
-def check_version(version):
-    if version.startswith(IMITATED):
-        return
-    if OTHERS_ALLOWED:
-        pytest.skip(f"RabbitMQ here is {version}; {IMITATED}x is imitated")
-    pytest.exit(f"RabbitMQ here is {version}; {IMITATED}x is imitated, so nothing can be compared. "
-                "WARREN_TEST_OTHER_RABBITMQ=1 skips it.", returncode=1)
 
 
 @contextlib.contextmanager
 def brokers(nodes):
+    if reason := why_not_pinned():
+        pytest.skip(reason)
     os.sync()  # what earlier tests wrote would slow Warren's commits
     with Contest(nodes) as contest:
-        check_version(contest.version())
         yield contest
 
 

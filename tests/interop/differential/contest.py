@@ -6,8 +6,6 @@ import signal
 import sys
 import time
 
-from amqp_codec import HEADER, decode_method
-from client import Client
 from player import Player, clean_up
 from port_blocks import reserve_ports
 from rabbitmq import RabbitMQ
@@ -64,21 +62,6 @@ class Contest:
     def __exit__(self, *_):
         self.rabbitmq.stop()
         self.warren.destroy()
-
-    def version(self):
-        """What RabbitMQ calls itself."""
-        seen = {}
-
-        def note(_kind, _channel, payload):
-            name, values = decode_method(payload)
-            if name == "connection.start":
-                seen.update({key: value[1] for key, value in values["server_properties"]})
-
-        client = Client(self.rabbitmq.port, note)
-        client.send(HEADER)
-        client.expect("connection.start")
-        client.drop()
-        return seen["version"]
 
     def play_all(self):
         self.theirs = play_scenarios(self.scenarios, [self.rabbitmq.port])

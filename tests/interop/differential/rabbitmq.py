@@ -1,5 +1,5 @@
-"""A RabbitMQ of the test's own: Debian's program with a node name, ports, an epmd and data of its
-own, so that one that serves somebody on this machine is left in peace."""
+"""A RabbitMQ of the test's own: the system's program with a node name, ports, an epmd and data of
+its own, so that one that serves somebody on this machine is left in peace."""
 
 import http.client
 import os
@@ -14,7 +14,9 @@ import time
 from api import HTTP_OFFSET, call
 from client import Client, HandshakeFailed
 
-PROGRAM = pathlib.Path("/usr/lib/rabbitmq/bin/rabbitmq-server")
+# The prefix under which the system's RabbitMQ is installed.
+SYSTEM = pathlib.Path(os.environ.get("WARREN_TEST_RABBITMQ", "/usr"))
+PINNED = "3.10"  # Debian 12's, which Warren imitates
 CONFIG = """
 listeners.tcp.default = 127.0.0.1:{amqp}
 distribution.listener.interface = 127.0.0.1
@@ -28,20 +30,48 @@ PLUGINS = ("rabbitmq_management", "rabbitmq_recent_history_exchange",
 START_SECONDS = 120
 
 
+def plugin_files(pattern, home=SYSTEM):
+    return sorted(home.glob(f"lib/rabbitmq/**/plugins/{pattern}"))
+
+
+def system_version():
+    """Such as "3.10", or None if the system has no RabbitMQ."""
+    found = plugin_files("rabbit-*")
+    return ".".join(found[0].name.removeprefix("rabbit-").split(".")[:2]) if found else None
+
+
+def why_not_pinned():
+    """The reason to skip a comparison with the system's RabbitMQ, or an empty text."""
+    version = system_version()
+    return "" if version == PINNED else (
+        f"the comparison needs RabbitMQ {PINNED}, and this system has {version or 'none'}")
+
+
 class RabbitMQ:
     """amqp, amqp + 1 and amqp + 2 are its ports: clients, Erlang's distribution, epmd; and the HTTP
     API's, where a Warren node has it."""
 
-    def __init__(self, amqp):
-        self.port = amqp
+    def __init__(self, amqp, home=SYSTEM, plugins=PLUGINS, config=""):
+        self.port, self.home, self.plugins, self.config = amqp, home, plugins, config
         self.data = pathlib.Path(tempfile.mkdtemp(prefix="rabbitmq-test-"))
         self.processes = []
+
+    def __enter__(self):
+        try:
+            return self.start()
+        except BaseException:
+            self.stop()
+            raise
+
+    def __exit__(self, *_):
+        self.stop()
 
     def environment(self):
         distribution, epmd = str(self.port + 1), str(self.port + 2)
         kept = {key: value for key, value in os.environ.items()
                 if not key.startswith(("RABBITMQ_", "ERL_"))}
         return kept | {
+            "PATH": f"{self.home / 'bin'}:{os.environ['PATH']}",
             "HOME": str(self.data), "LANG": "C.UTF-8", "ERL_EPMD_PORT": epmd,
             "ERL_EPMD_ADDRESS": "127.0.0.1",
             # Erlang starts an epmd of its own whenever none answers: it would race with the test's,
@@ -59,15 +89,14 @@ class RabbitMQ:
         }
 
     def start(self):
-        if not PROGRAM.exists():
-            raise AssertionError(f"{PROGRAM} is missing: tests/run installs Debian's package "
-                                 "rabbitmq-server, named in tests/runner/packages")
+        programs = sorted(self.home.glob("lib/rabbitmq/*bin/rabbitmq-server"))
+        assert programs, f"{self.home} has no RabbitMQ: tests/run installs rabbitmq-server"
         (self.data / "rabbitmq.conf").write_text(
-            CONFIG.format(amqp=self.port, http=self.port + HTTP_OFFSET))
+            CONFIG.format(amqp=self.port, http=self.port + HTTP_OFFSET) + self.config)
         (self.data / "environment").touch()
-        (self.data / "plugins").write_text(f"[{','.join(PLUGINS)}].\n")
+        (self.data / "plugins").write_text(f"[{','.join(self.plugins)}].\n")
         self.launch_epmd()
-        self.launch("server", [str(PROGRAM)])
+        self.launch("server", [str(programs[0])])
         self.wait_until_it_serves()
         return self
 

@@ -14,6 +14,7 @@ from typing import Any
 
 import pika
 import pytest
+import rabbitmq
 import rabbitmq42
 from packages import Unavailable
 from port_blocks import module_ports
@@ -24,6 +25,7 @@ PORT = module_ports()
 HTTP = PORT + 10000
 ENVIRONMENT = {name: value for name, value in os.environ.items()
                if not name.startswith(("RABBITMQ_", "WARREN_"))}
+INLINE_CA = "ssl_options.cacerts.1"  # 4.2 lacks it, and the system may lack 3.10
 # Keys of 3.8 to 4.2 that neither 3.10.8 nor 4.2.5 has, but for further ssl_options.
 OTHER_RELEASES = """
     amqp10_client.ssl_options amqp1_0.convert_amqp091_headers_to_app_props
@@ -51,14 +53,16 @@ def keys_of_schemas() -> set[str]:
         rabbitmq42.fetch()
     except Unavailable as why:
         pytest.skip(str(why))
-    schemas = [*rabbitmq42.HOME.glob("lib/rabbitmq/plugins/*/priv/schema/*.schema"),
-               *pathlib.Path("/usr/lib/rabbitmq/lib").glob("*/plugins/*/priv/schema/*.schema")]
+    # The system's RabbitMQ may be newer than the releases whose keys Warren knows.
+    homes = [rabbitmq42.HOME] if rabbitmq.why_not_pinned() else [rabbitmq42.HOME, rabbitmq.SYSTEM]
+    schemas = [schema for home in homes
+               for schema in rabbitmq.plugin_files("*/priv/schema/*.schema", home)]
     text = re.sub(r"(?m)^\s*%.*", "", "".join(schema.read_text() for schema in schemas))
     return {re.sub(r"\$\w+", "1", key) for key in re.findall(r'\{\s*mapping,\s*"([^"]+)"', text)}
 
 
 def test_every_key_of_the_schemas_is_applied_passed_over_or_refused(tmp_path: pathlib.Path) -> None:
-    keys = sorted(keys_of_schemas() | set(OTHER_RELEASES.split()))
+    keys = sorted(keys_of_schemas() | set(OTHER_RELEASES.split()) | {INLINE_CA})
     assert len(keys) > 900
     conf = tmp_path / "rabbitmq.conf"
     conf.write_text("".join(f"{key} = 1\n" for key in keys))
@@ -82,7 +86,7 @@ def test_every_key_of_the_schemas_is_applied_passed_over_or_refused(tmp_path: pa
     supported = r"(listeners|num_acceptors|management|management.listener|prometheus)\.ssl|ssl_"
     supported += r"|web_(mqtt|stomp)\.ssl\.|((web_)?(mqtt|stomp)|stream)\.num_acceptors\.ssl"
     guarded = {key for key in guarded if not re.match(supported, key)} | {
-        "ssl_options.cert", "ssl_options.cacerts.1", "ssl_options.psk_identity"}
+        "ssl_options.cert", INLINE_CA, "ssl_options.psk_identity"}
     table = subprocess.check_output([SERVER, "--help-config"], env=ENVIRONMENT, text=True)
     applied = set(re.findall(r"(?m)^(\S+) =", re.sub(r"\$\w+", "1", table)))
     # The web UI ignores this one, because it always uses the safest flow.

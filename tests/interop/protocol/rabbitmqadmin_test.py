@@ -1,23 +1,24 @@
 """RabbitMQ's command line for its HTTP API: the one that Debian has, and the image's."""
 
 import json
-import pathlib
 import subprocess
 
 import pika
 import pytest
 
+from rabbitmq import plugin_files, why_not_pinned
 from warren_cluster import BUILD, HTTP_OFFSET
-
-PROGRAM = pathlib.Path("/usr/bin/rabbitmqadmin")
 
 
 @pytest.fixture
 def programs(cluster, tmp_path):
+    theirs = plugin_files("rabbitmq_management-*/priv/www/cli/rabbitmqadmin")
+    if not theirs:
+        pytest.skip("the system's RabbitMQ has no rabbitmqadmin")
     own = tmp_path / "rabbitmqadmin"
     own.symlink_to(BUILD / "broker/warrenctl")
     port = ["--port", str(cluster.port(1) + HTTP_OFFSET)]
-    return {"debian": ["python3", str(PROGRAM), *port], "image": [str(own), *port]}
+    return {"debian": ["python3", str(theirs[0]), *port], "image": [str(own), *port]}
 
 
 @pytest.fixture(params=["debian", "image"])
@@ -106,6 +107,7 @@ def test_messages_are_published_looked_at_and_taken(admin):
     admin("delete", "queue", "name=tray")
 
 
+@pytest.mark.skipif(bool(why_not_pinned()), reason=why_not_pinned())
 def test_the_images_tool_prints_what_debians_does(programs):
     def output(program, *words):
         return subprocess.run([*programs[program], *words], capture_output=True, text=True,
