@@ -10,13 +10,14 @@ from comparer import differences, report
 from contest import AT_A_TIME
 from replicated import replicated
 from scenario import read_folder
-from trial import hold_trial
 from verdicts import Verdicts
 
 SCENARIOS = read_folder(pathlib.Path(__file__).resolve().parent / "scenarios")
 REPLICATED = replicated(SCENARIOS)
 LEAST = 300
-MOST_WAVERED = AT_A_TIME  # one stall of the machine hits so many; more are no accident
+MOST_LATE = AT_A_TIME  # one stall of the machine hits so many; more are no accident
+
+pytestmark = pytest.mark.timing  # the limit of the last case counts the results of the others
 
 
 def test_there_are_enough_scenarios():
@@ -30,37 +31,37 @@ def test_the_lists_name_scenarios_that_exist():
 
 
 @pytest.fixture(scope="session")
-def wavered():
-    """The scenarios to which Warren gave more than one answer."""
+def late():
+    """The scenarios whose first answer from Warren differed because it was late."""
     return set()
 
 
-def compare(contest, scenario, wavered):
+def compare(contest, scenario, late):
     verdicts = contest.verdicts
-    first = contest.theirs[scenario.name], contest.ours[scenario.name]
+    first = contest.transcripts(scenario.name)
     if scenario.name in verdicts.pending:
         assert differences(*first), "works now: take it out of pending.txt"
         pytest.xfail(f"waits for {verdicts.pending[scenario.name]}")
-    trial = hold_trial(first, lambda: contest.play_alone(scenario),
-                       verdicts.differences.get(scenario.name, []))
-    if len(trial.plays) > 1:
+    trial = contest.hold_trial(scenario)
+    if len(trial.theirs) > 1:
         print(f"{scenario.name} is played again by itself, after:", report(scenario, *first),
               sep="\n")
-    if trial.warren_wavered:
-        wavered.add(scenario.name)
-    assert trial.agreed, report(scenario, *trial.plays[-1])
+    wrong = trial.wrong_answers()
+    assert not wrong, report(scenario, trial.theirs[-1].transcript, wrong[0].transcript)
+    if not trial.is_right(trial.ours[0]):
+        late.add(scenario.name)
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda scenario: scenario.name)
-def test_both_send_the_same_frames(contest, scenario, wavered):
-    compare(contest, scenario, wavered)
+def test_both_send_the_same_frames(contest, scenario, late):
+    compare(contest, scenario, late)
 
 
 @pytest.mark.parametrize("scenario", REPLICATED, ids=lambda scenario: scenario.name)
-def test_replicated_queues_send_the_same_frames(replicated_contest, scenario, wavered):
-    compare(replicated_contest, scenario, wavered)
+def test_replicated_queues_send_the_same_frames(replicated_contest, scenario, late):
+    compare(replicated_contest, scenario, late)
 
 
-def test_warren_hardly_ever_wavered(wavered):
+def test_warren_was_hardly_ever_late(late):
     """A scenario waits for fixed times, so a node that is late answers differently."""
-    assert timing.at_most(len(wavered), MOST_WAVERED), "\n".join(sorted(wavered))
+    assert timing.at_most(len(late), MOST_LATE), "\n".join(sorted(late))

@@ -33,18 +33,18 @@ def read_options():
 
 
 def show_unstable(contest, rounds):
-    first = play_scenarios(contest.scenarios, [contest.rabbitmq.port])
+    first = play_scenarios(contest.scenarios, contest.play_theirs)
     for _ in range(rounds - 1):
-        again = play_scenarios(contest.scenarios, [contest.rabbitmq.port])
+        again = play_scenarios(contest.scenarios, contest.play_theirs)
         for scenario in contest.scenarios:
-            a, b = first[scenario.name], again[scenario.name]
+            a, b = first[scenario.name].transcript, again[scenario.name].transcript
             if differences(a, b):
                 print(report(scenario, a, b), "\n")
 
 
 def show_differences(contest):
     for scenario in contest.scenarios:
-        theirs, ours = contest.theirs[scenario.name], contest.ours[scenario.name]
+        theirs, ours = contest.transcripts(scenario.name)
         found = differences(theirs, ours)
         wanted = contest.verdicts.differences.get(scenario.name, [])
         pending = scenario.name in contest.verdicts.pending
@@ -55,8 +55,7 @@ def show_differences(contest):
 
 
 def record(contest):
-    found = {name: differences(contest.theirs[name], contest.ours[name])
-             for name in contest.verdicts.listed}
+    found = {name: differences(*contest.transcripts(name)) for name in contest.verdicts.listed}
     DIFFERENCES.write_text(write_differences(found), encoding="utf-8")
 
 
@@ -73,8 +72,8 @@ def main():
         contest.play_all()
         print(f"{len(contest.scenarios)} scenarios, {time.monotonic() - started:.0f} s\n")
         if options.show:
-            for name, transcript in contest.theirs.items():
-                print(f"== {name}\n{transcript}\n")
+            for name, answer in contest.theirs.items():
+                print(f"== {name}\n{answer.transcript}\n")
         if options.record:
             record(contest)
         show_differences(contest)

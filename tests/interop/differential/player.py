@@ -1,5 +1,6 @@
 """Plays one scenario against one broker and returns the transcript."""
 
+import itertools
 import json
 import time
 
@@ -9,9 +10,9 @@ from amqp_values import octets_of
 from client import CAPABILITIES, Client
 from scenario import BadScenario
 from transcript import Transcript
+from trial import Answer
 
 REPLY_TIMEOUT = 15      # a broker that does not answer at all
-AWAITED_TIMEOUT = 5     # what a scenario expects and need not come
 QUIET_SECONDS = 0.12    # as long as nothing comes, nothing more is coming
 REPLY_TO = "$reply_to"  # in a scenario: where the message that came last wants its reply
 FRAME_KINDS = {"method": codec.METHOD, "header": codec.CONTENT_HEADER, "body": codec.BODY,
@@ -71,12 +72,20 @@ class Player:
         self.reply_to = ""  # of the message that came last
         self.transcript = Transcript(scenario.prefix)
 
-    def play(self):
+    def play(self, least_lines=0):
+        """At the end, it waits for late frames until the transcript has `least_lines`."""
         try:
+            times = [time.monotonic()]
             for first, group in self.groups():
                 self.run(first, group)
+                times.append(time.monotonic())
+            while (len(self.transcript.text().splitlines()) < least_lines
+                   and time.monotonic() < times[-1] + REPLY_TIMEOUT):
+                self.sleep(0.02)
             self.wait_until_quiet()
-            return self.transcript.text()
+            steps = (end - start for start, end in itertools.pairwise([*times, time.monotonic()]))
+            return Answer(self.transcript.text(),
+                          list(itertools.takewhile(lambda step: step < REPLY_TIMEOUT, steps)))
         finally:
             for client in self.everyone:
                 client.close()
@@ -198,17 +207,17 @@ class Player:
     def await_answers(self, action, marks):
         connection, channel = action.connection, action.channel or 0
         if action.verb == "end":
-            self.await_one(connection, [(0, "end")], REPLY_TIMEOUT, marks)
+            self.await_one(connection, [(0, "end")], marks)
         elif not action.awaited and action.verb in codec.BY_NAME and replies_to(action):
             replies = [(channel, name) for name in replies_to(action)]
             self.clients[connection].wait_for(replies, REPLY_TIMEOUT, marks[connection])
         for awaited in action.awaited:
             for _ in range(awaited.count):
-                if not self.await_one(awaited.connection, awaited.events, AWAITED_TIMEOUT, marks):
+                if not self.await_one(awaited.connection, awaited.events, marks):
                     break
 
-    def await_one(self, connection, events, timeout, marks):
-        if self.clients[connection].wait_for(events, timeout, marks.get(connection, 0)):
+    def await_one(self, connection, events, marks):
+        if self.clients[connection].wait_for(events, REPLY_TIMEOUT, marks.get(connection, 0)):
             return True
         self.transcript.missing(connection, events[0][0], events[0][1])
         return False

@@ -11,6 +11,7 @@ TYPED = re.compile(r"([bBsuIilLfdDTtVSxZ]):")
 BARE = re.compile(r'[^\s"{}\[\],=]+')
 KEY = re.compile(r"([A-Za-z][\w.-]*|\"(?:\\.|[^\"\\])*\")=")
 TARGET = re.compile(r"([a-z])(\d+)?$")
+TIMED = re.compile(r"^(sleep|quiet)\b|-ttl|expir|heartbeat")
 
 
 class BadScenario(Exception):
@@ -60,6 +61,10 @@ class Scenario:
     file: str
     prefix: str = ""  # what the player puts for @: names that are this scenario's own
     actions: list = dataclasses.field(default_factory=list)
+
+    def depends_on_time(self):
+        """Whether it waits for a fixed time or starts a timer, so that a delay can change it."""
+        return any(TIMED.search(action.line) for action in self.actions)
 
 
 class Line:

@@ -1,40 +1,52 @@
-"""Decides whether the brokers agree on one scenario. A busy machine makes either of them late now
-and then, and RabbitMQ has races of its own, so one play that differs is no difference yet."""
+"""Decides whether the brokers agree on one scenario.
+
+A different answer of Warren's fails the scenario, unless it was late: the scenario depends on the
+clock, and one of its steps took measurably longer than in a later play that gave the right answer.
+RabbitMQ has races of its own, so each complete answer that it has given counts as right.
+"""
 
 import dataclasses
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
-import timing
 from comparer import differences
 
-TRIES_ALONE = 5 if timing.ENABLED else 10
-Play = tuple[str, str]  # RabbitMQ's transcript and Warren's
+TRIES_ALONE = 10
+LATE_S = 0.05  # half of the usual short wait of a scenario
+
+
+@dataclasses.dataclass
+class Answer:
+    transcript: str
+    # The duration of each step, up to the first that timed out: a missing frame is not a late one.
+    steps_s: Sequence[float] = ()
+
+    def is_whole(self) -> bool:
+        return not any(mark in self.transcript
+                       for mark in ("(waited in vain", "(could not be played"))
+
+    def is_later_than(self, other: "Answer") -> bool:
+        return any(own - others >= LATE_S
+                   for own, others in zip(self.steps_s, other.steps_s, strict=False))
 
 
 @dataclasses.dataclass
 class Trial:
-    plays: list[Play]
-    agreed: bool
+    theirs: list[Answer]
+    ours: list[Answer]
+    wanted: list[str]  # the listed differences
 
-    @property
-    def warren_wavered(self) -> bool:
-        return len({ours for _, ours in self.plays}) > 1
+    def is_right(self, ours: Answer) -> bool:
+        return any(one.is_whole() and differences(one.transcript, ours.transcript) == self.wanted
+                   for one in self.theirs)
 
+    def wrong_answers(self) -> list[Answer]:
+        right = [one for one in self.ours if self.is_right(one)]
+        return [one for one in self.ours
+                if one not in right and not any(map(one.is_later_than, right))]
 
-def is_whole(transcript: str) -> bool:
-    return "(waited in vain" not in transcript and "(could not be played" not in transcript
-
-
-def agree(plays: list[Play], wanted: list[str]) -> bool:
-    """Warren's last answer is one that RabbitMQ has given, but for the `wanted` differences. After
-    a wrong answer Warren must give the right one twice in a row."""
-    return any(is_whole(theirs)
-               and all(differences(theirs, ours) == wanted for _, ours in plays[-2:])
-               for theirs, _ in plays)
-
-
-def hold_trial(first: Play, play_alone: Callable[[], Play], wanted: list[str]) -> Trial:
-    plays = [first]
-    while not agree(plays, wanted) and len(plays) <= TRIES_ALONE:
-        plays.append(play_alone())
-    return Trial(plays, agree(plays, wanted))
+    def hold(self, play_theirs: Callable[[], Answer], play_ours: Callable[[], Answer],
+             depends_on_time: bool) -> None:
+        while self.wrong_answers() and len(self.theirs) <= TRIES_ALONE:
+            self.theirs.append(play_theirs())
+            if depends_on_time and self.wrong_answers():
+                self.ours.append(play_ours())

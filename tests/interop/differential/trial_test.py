@@ -1,45 +1,62 @@
-"""Accidents do not fail a scenario, and a difference does however often it is played."""
+"""A late answer does not fail a scenario, and a wrong one does even if it comes only once."""
 
-from trial import TRIES_ALONE, Play, Trial, hold_trial
+from collections.abc import Callable
 
-EMPTY, GOT = "a1 basic.get-empty", "a1 basic.get-ok"
-IN_VAIN = "a1 (waited in vain for basic.deliver)"
+from trial import Answer, Trial
+
+GOT, EMPTY = Answer("a1 basic.get-ok", [0.01, 0.1]), Answer("a1 basic.get-empty", [0.02, 0.1])
+LATE = Answer(EMPTY.transcript, [0.3, 0.1])
+IN_VAIN = Answer("a1 (waited in vain for basic.deliver)", [0.01])
 
 
-def trial_of(*plays: Play, wanted: tuple[str, ...] = ()) -> Trial:
-    """The last play repeats."""
-    later = iter(plays[1:])
-    return hold_trial(plays[0], lambda: next(later, plays[-1]), list(wanted))
+def later_ones(answers: list[Answer]) -> Callable[[], Answer]:
+    """The last answer repeats."""
+    later = iter(answers[1:])
+    return lambda: next(later, answers[-1])
+
+
+def trial_of(theirs: list[Answer], ours: list[Answer], wanted: tuple[str, ...] = (),
+             depends_on_time: bool = True) -> Trial:
+    trial = Trial(theirs[:1], ours[:1], list(wanted))
+    trial.hold(later_ones(theirs), later_ones(ours), depends_on_time)
+    return trial
 
 
 def test_what_agrees_is_played_once() -> None:
-    assert trial_of((GOT, GOT)) == Trial([(GOT, GOT)], agreed=True)
+    assert trial_of([GOT], [GOT]) == Trial([GOT], [GOT], [])
 
 
-def test_a_difference_stays_one() -> None:
-    trial = trial_of((GOT, EMPTY))
-    assert not trial.agreed and len(trial.plays) == 1 + TRIES_ALONE
+def test_a_late_answer_is_played_again() -> None:
+    assert not trial_of([GOT], [LATE, LATE, GOT]).wrong_answers()
+
+
+def test_an_answer_that_is_always_late_is_wrong() -> None:
+    assert trial_of([GOT], [LATE]).wrong_answers()
+
+
+def test_one_wrong_answer_in_time_fails_although_right_ones_follow() -> None:
+    assert trial_of([GOT], [EMPTY, GOT]).wrong_answers() == [EMPTY]
+    assert trial_of([GOT], [LATE, EMPTY, GOT]).wrong_answers() == [EMPTY]
+
+
+def test_a_missing_frame_is_not_late() -> None:
+    assert trial_of([GOT], [IN_VAIN, GOT]).wrong_answers() == [IN_VAIN]
+
+
+def test_a_delay_excuses_nothing_in_a_scenario_without_times() -> None:
+    trial = trial_of([GOT], [LATE, GOT], depends_on_time=False)
+    assert trial.wrong_answers() == trial.ours == [LATE]
 
 
 def test_a_listed_difference_must_be_there() -> None:
-    listed = (f"- {GOT}", f"+ {EMPTY}")
-    assert trial_of((GOT, EMPTY), wanted=listed).agreed
-    assert not trial_of((GOT, GOT), wanted=listed).agreed
+    listed = (f"- {GOT.transcript}", f"+ {EMPTY.transcript}")
+    assert not trial_of([GOT], [EMPTY], listed).wrong_answers()
+    assert trial_of([GOT], [GOT], listed).wrong_answers()
 
 
 def test_an_accident_of_rabbitmqs_is_not_held_against_warren() -> None:
-    trial = trial_of((IN_VAIN, GOT), (EMPTY, GOT), (GOT, GOT))
-    assert trial.agreed and not trial.warren_wavered
-
-
-def test_an_accident_of_warrens_is_noted() -> None:
-    trial = trial_of((GOT, EMPTY), (GOT, GOT))
-    assert trial.agreed and trial.warren_wavered
-
-
-def test_a_warren_that_is_right_every_other_time_is_wrong() -> None:
-    assert not trial_of(*[(GOT, EMPTY), (GOT, GOT)] * TRIES_ALONE).agreed
+    assert not trial_of([IN_VAIN, EMPTY, GOT], [GOT], depends_on_time=False).wrong_answers()
 
 
 def test_a_scenario_that_neither_broker_answers_is_wrong() -> None:
-    assert not trial_of((IN_VAIN, IN_VAIN)).agreed
+    assert trial_of([IN_VAIN], [IN_VAIN]).wrong_answers()
