@@ -147,10 +147,8 @@ def test_a_shovel_logs_in_with_an_encrypted_key(node: TlsNode, ca: Authority) ->
     status = start_shovel(node, "secure", (
         f"amqps://localhost:{node.amqps}?cacertfile=ca.pem&certfile=shovel.pem&keyfile=shovel.key"
         "&password=hush&auth_mechanism=external"))
-    print(f"After its first attempt: {status}")
-    running = wait_until(lambda: [row for row in node.api.get("shovels")
-                                  if (row["name"], row["state"]) == ("secure", "running")])[0]
-    assert running["src_uri"] == f"amqps://localhost:{node.amqps}"
+    assert status["state"] == "running", f"{status}\n{node.last_words()}"
+    assert status["src_uri"] == f"amqps://localhost:{node.amqps}"
     assert take(node, "to", len(bodies)) == bodies
     assert {row["auth_mechanism"] for row in node.api.get("connections") if row["ssl"]} == {
         "EXTERNAL"}
