@@ -1,6 +1,7 @@
 """`warrenctl move_from` between a real RabbitMQ 4.2 and Warren."""
 
 import dataclasses
+import os
 import re
 import signal
 import time
@@ -208,10 +209,21 @@ def test_a_killed_move_goes_on_and_marks_what_comes_twice(places: Places, kind: 
     def arrived() -> int:
         return new.count("q") if new.api.ask("GET", f"queues/{new.vhost}/q").status == 200 else 0
 
+    def freezes_with_messages_in_transit(mover: Mover) -> bool:
+        """Between two windows none is in transit, and a kill would mark none."""
+        mover.process.send_signal(signal.SIGSTOP)
+        os.waitpid(mover.process.pid, os.WUNTRACED)
+        if old.count("q") + arrived() <= count:
+            return True
+        mover.process.send_signal(signal.SIGCONT)
+        return False
+
     for stop, status in ((signal.SIGINT, 75), (signal.SIGKILL, -9)):
         enough = arrived() + 3 * window
         with Mover(old, new, "--window", str(window)) as mover:
             wait_until(lambda enough=enough: arrived() > enough, interval=0.005, what="messages")
+            if stop == signal.SIGKILL and kind == "quorum":
+                wait_until(lambda: freezes_with_messages_in_transit(mover), interval=0.005)
             mover.process.send_signal(stop)
             assert mover.end() == status and TURN not in mover.output, mover.output
         if stop == signal.SIGINT and kind == "quorum":
@@ -225,9 +237,10 @@ def test_a_killed_move_goes_on_and_marks_what_comes_twice(places: Places, kind: 
     for one in got:
         assert one.method.redelivered or one.body not in seen
         seen.add(one.body)
+    # The copy of a stream resumes exactly, so nothing comes twice or is marked.
     in_transit = 0 if kind == "stream" else window
     assert len(got) <= count + 1 + in_transit
-    assert sum(one.method.redelivered for one in got) <= 2 * in_transit
+    assert (kind == "quorum") <= sum(one.method.redelivered for one in got) <= 2 * in_transit
 
 
 def test_only_an_administrator_places_a_message(node: Node) -> None:
