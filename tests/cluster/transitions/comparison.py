@@ -22,6 +22,7 @@ class Loss:
     # A regular expression, which is searched in "KIND > SUBJECT > ...". Without one, the whole
     # feature is lost, and is not observed.
     path: str = ""
+    becomes: str | None = None  # the only value that may be found there, if the manual names one
 
 
 @dataclasses.dataclass(frozen=True)
@@ -42,7 +43,9 @@ class Difference:
         return not any(unequal_values(value, self.found))
 
     def is_covered_by(self, losses: Iterable[Loss]) -> bool:
-        return self.path != FAILURE and any(re.search(loss.path, self.path) for loss in losses)
+        return self.path != FAILURE and any(
+            re.search(loss.path, self.path) and loss.becomes in (None, self.found)
+            for loss in losses)
 
 
 def unequal_values(expected: Any, found: Any, keys: tuple[Any, ...] = (),

@@ -8,7 +8,10 @@ from protocol_clients import amqp091, content
 class DeliveryCounts(Feature):
     losses = (Loss(["move"], "migrate/messages.md#what-consumers-see",
                    "The count of deliveries starts at 0.",
-                   "until the limit > (order|requeued again|.* > x-acquired-count)"),)
+                   "until the limit > (order|requeued again)"),
+              Loss(["move"], "migrate/messages.md#what-consumers-see",
+                   "A redelivery has this header, which RabbitMQ 4.2 lacks.",
+                   "until the limit > requeued > headers > x-acquired-count$", becomes="l:1"))
 
     def requeue(self, queue: str) -> tuple | None:
         with self.amqp.own_channel() as channel:
