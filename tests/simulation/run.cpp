@@ -37,7 +37,9 @@ class Run {
     world_.calm = plan.calm;
     cluster_.stream_loss_per_mille = plan.stream_loss_per_mille;
     // A delivery that falls into a gap is requeued only when the stream ends, behind later ones.
-    // The MQTT subscribers check a strict order, which relies on the transport's.
+    // The MQTT subscribers check a strict order, which relies on the transport's. That is the true
+    // contract: gRPC delivers a prefix of a stream, and a sender closes a stream rather than drop a
+    // message from it (peers/grpc/stream.h). The gaps of other runs exceed the fault model.
     cluster_.streams_have_gaps = !plan.mqtt_subscribers;
     if (plan.retained_messages) workload_.use_retained_messages();
     if (plan.mqtt_subscribers) mqtt_clients_.add_subscribers();
