@@ -7,6 +7,7 @@ from apache_kafka import VERSION, class_path
 
 SOURCES = pathlib.Path(__file__).parent / "applications"
 LOGGER = "org.slf4j:slf4j-simple:1.7.36"
+CLIENT = (f"org.apache.kafka:kafka-clients:{VERSION}", LOGGER)
 KAFKA = (*(f"org.apache.kafka:{name}:{VERSION}"
            for name in ("kafka-tools", "kafka-streams", "connect-runtime")), LOGGER)
 SPRING = ("org.springframework.kafka:spring-kafka:4.0.0", LOGGER)
