@@ -62,6 +62,16 @@ class Cluster:
         self.data = pathlib.Path(data or tempfile.mkdtemp(prefix="warren-test-"))
         self.settings += tls_switch.node_settings(CTL, self.data / "tls", ["127.0.0.1", "*.test"])
 
+    def __enter__(self):
+        try:
+            return self.start()
+        except BaseException:
+            self.destroy()
+            raise
+
+    def __exit__(self, *_):
+        self.destroy()
+
     def quickstart(self, *arguments, check=True):
         command = [str(QUICKSTART), *map(str, arguments), "--data", str(self.data)]
         if arguments[0] in ("start", "restart", "resume"):
