@@ -7,7 +7,6 @@ Each node has a network namespace of its own, so this needs root. Each fault get
 """
 
 import argparse
-import base64
 import contextlib
 import json
 import os
@@ -20,13 +19,13 @@ import sys
 import tempfile
 import threading
 import traceback
-import urllib.request
 from collections.abc import Iterator
 from typing import Any
 
 import import_paths
 import network
 import rabbitmq42
+from management import request_json
 from network_cluster import NetworkCluster
 from warren_cluster import BUILD, CTL, HTTP_OFFSET, wait_until
 
@@ -141,12 +140,9 @@ Broker = Warren | Rabbit
 
 def check_placement(broker: Broker, node: int, backlog: str) -> None:
     """A round in which the node leads nothing, or a queue lacks replicas, would prove nothing."""
-    login = base64.b64encode(b"guest:guest").decode()
-    request = urllib.request.Request(
+    queue = request_json(
         f"http://{broker.network.for_clients(node)}:{broker.port(node) + HTTP_OFFSET}/api/queues/"
-        f"%2F/{backlog.replace('backlog', 'live')}", headers={"Authorization": f"Basic {login}"})
-    with urllib.request.urlopen(request, timeout=30) as reply:
-        queue = json.load(reply)
+        f"%2F/{backlog.replace('backlog', 'live')}")
     assert queue["leader"].endswith(f"@{broker.network.name(node)}"), queue["leader"]
     assert len(queue["members"]) == len(NODES), queue["members"]
 

@@ -15,11 +15,12 @@ import urllib.request
 import import_paths
 import many_queues
 import pika
+from management import authorization
 from one_node import Node
 from pika.adapters.blocking_connection import BlockingChannel
 from port_blocks import reserve_ports
 
-GUEST = {"Authorization": "Basic Z3Vlc3Q6Z3Vlc3Q="}
+GUEST = authorization()
 
 
 def fetch_ms(port: int, path: str) -> float:

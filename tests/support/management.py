@@ -7,6 +7,21 @@ import urllib.error
 import urllib.request
 from typing import Any
 
+JSON = {"Content-Type": "application/json"}
+
+
+def authorization(login: str = "guest:guest") -> dict[str, str]:
+    return {"Authorization": "Basic " + base64.b64encode(login.encode()).decode()}
+
+
+def request_json(url: str, body: object = None, login: str = "guest:guest",
+                 timeout: float = 30) -> Any:
+    """A GET, or a POST of `body`. A refusal raises urllib's HTTPError."""
+    data = None if body is None else json.dumps(body).encode()
+    request = urllib.request.Request(url, data, authorization(login) | JSON)
+    with urllib.request.urlopen(request, timeout=timeout) as reply:
+        return json.load(reply) if body is None else json.loads(reply.read() or "null")
+
 
 @dataclasses.dataclass
 class Answer:
@@ -24,8 +39,7 @@ class Management:
         data = body if isinstance(body, bytes | None) else json.dumps(body).encode()
         request = urllib.request.Request(
             f"http://127.0.0.1:{self.port}/api/{path}", data, method=method,
-            headers={"Authorization": "Basic " + base64.b64encode(self.login.encode()).decode(),
-                     "Content-Type": "application/json"})
+            headers=authorization(self.login) | JSON)
         try:
             reply = urllib.request.urlopen(request, timeout=timeout)
         except urllib.error.HTTPError as refusal:

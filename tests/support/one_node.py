@@ -1,7 +1,5 @@
 """One warren-server as a service manager starts it, with limits of the test's own."""
 
-import base64
-import json
 import os
 import pathlib
 import resource
@@ -9,10 +7,10 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import urllib.request
 
 import timing
 from idle_clients import IdleClient
+from management import request_json
 from warren_cluster import BUILD, wait_until
 
 
@@ -73,10 +71,7 @@ class Node:
         return self.log.read_text(errors="replace")[-2000:] if self.log.exists() else "no log"
 
     def http(self, path, timeout=timing.HANG_S):
-        request = urllib.request.Request(f"http://127.0.0.1:{self.port + 1}{path}")
-        request.add_header("Authorization", "Basic " + base64.b64encode(b"guest:guest").decode())
-        with urllib.request.urlopen(request, timeout=timeout) as reply:
-            return json.load(reply)
+        return request_json(f"http://127.0.0.1:{self.port + 1}{path}", timeout=timeout)
 
     def resident(self):
         """In bytes."""

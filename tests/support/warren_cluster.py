@@ -3,7 +3,6 @@
 Each Cluster has its own data directory and ports, so that several can live side by side.
 """
 
-import base64
 import json
 import os
 import pathlib
@@ -11,12 +10,12 @@ import shutil
 import subprocess
 import tempfile
 import time
-import urllib.request
 import weakref
 
 import pika
 import timing
 import tls_switch
+from management import request_json
 from port_blocks import release_ports, reserve_ports
 from process import Process
 
@@ -154,10 +153,7 @@ class Cluster:
         return f"{self.host(node)}:{self.port(node) + HTTP_OFFSET}"
 
     def http(self, node, path):
-        request = urllib.request.Request(f"http://{self.http_address(node)}{path}")
-        request.add_header("Authorization", "Basic " + base64.b64encode(b"guest:guest").decode())
-        with urllib.request.urlopen(request, timeout=30) as reply:
-            return json.load(reply)
+        return request_json(f"http://{self.http_address(node)}{path}")
 
     def queues(self, node):
         columns = ("name", "messages_ready", "messages_unacknowledged", "consumers", "state")

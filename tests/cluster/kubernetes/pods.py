@@ -1,16 +1,14 @@
 """Nodes that look like the pods of a StatefulSet: each has its own address, the usual ports, and a
 name that resolves only while its pod exists. They need a private network."""
 
-import base64
-import json
 import os
 import pathlib
 import subprocess
-import urllib.request
 from typing import Any
 
 import fleet
 import network
+from management import request_json
 from warren_cluster import CTL, ROOT
 
 API = "kubernetes.default.svc"
@@ -51,10 +49,7 @@ class Pod(fleet.Node):
         return self
 
     def http(self, path: str) -> Any:
-        request = urllib.request.Request(f"http://{self.host}:15672{path}")
-        request.add_header("Authorization", "Basic " + base64.b64encode(b"guest:guest").decode())
-        with urllib.request.urlopen(request, timeout=30) as reply:
-            return json.load(reply)
+        return request_json(f"http://{self.host}:15672{path}")
 
     def delete(self) -> None:
         self.kill()

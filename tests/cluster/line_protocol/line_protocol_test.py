@@ -1,16 +1,14 @@
 """A protocol and an authentication back end that are not part of the broker, on a real node."""
 
-import base64
 import contextlib
 import json
 import select
 import socket
 import subprocess
-import urllib.error
-import urllib.request
 
 import pika
 import pytest
+from management import Management
 from one_node import Node
 from port_blocks import module_ports
 from warren_cluster import BUILD, CTL, REACTORS, wait_until
@@ -46,15 +44,9 @@ def warrenctl(*arguments):
 
 def http(path, user, password="directory", body=None, method=None):
     """Returns the status and the parsed body."""
-    login = base64.b64encode(f"{user}:{password}".encode()).decode()
-    request = urllib.request.Request(
-        f"http://127.0.0.1:{HTTP_PORT}/api/{path}", body and json.dumps(body).encode(),
-        {"Authorization": "Basic " + login, "Content-Type": "application/json"}, method=method)
-    try:
-        with urllib.request.urlopen(request, timeout=30) as reply:
-            return reply.status, json.loads(reply.read() or "null")
-    except urllib.error.HTTPError as error:
-        return error.code, None
+    api = Management(HTTP_PORT, f"{user}:{password}")
+    answer = api.ask(method or ("POST" if body else "GET"), path, body)
+    return answer.status, answer.body if answer.status < 400 else None
 
 
 def accepts_clients():

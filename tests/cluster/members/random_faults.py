@@ -10,9 +10,7 @@ digests are checked. The seed fixes the faults but not the timing. The long form
 """
 
 import argparse
-import base64
 import collections
-import json
 import pathlib
 import random
 import signal
@@ -20,13 +18,13 @@ import subprocess
 import sys
 import tempfile
 import time
-import urllib.request
 
 import import_paths
 import checks
 import network
 import pika
 from fleet import SECRET, Fleet, wait_until
+from management import request_json
 from workload import RotatingConsumer, TransactingConsumer, Workload
 
 SETTINGS = (SECRET, "loopback_users = none", "management.tcp.ip = 0.0.0.0",
@@ -134,13 +132,7 @@ def draw_pairs(dice):
 
 
 def api(node, path, body=None):
-    request = urllib.request.Request(
-        f"http://{node.host}:{node.port + 10000}/api/warren/{path}",
-        data=body and json.dumps(body).encode(),
-        headers={"Authorization": "Basic " + base64.b64encode(b"guest:guest").decode(),
-                 "Content-Type": "application/json"})
-    with urllib.request.urlopen(request, timeout=30) as reply:
-        return json.loads(reply.read() or "null")
+    return request_json(f"http://{node.host}:{node.port + 10000}/api/warren/{path}", body)
 
 
 def expect_confirm(node):

@@ -1,11 +1,10 @@
 """Forced recovery, where a majority is lost for good."""
 
-import json
 import shutil
-import urllib.request
 
 import pytest
 from fleet import SECRET
+from management import Management
 
 
 def test_one_of_three_goes_on_and_the_lost_two_serve_nobody(fleet):
@@ -65,9 +64,7 @@ def test_a_survivor_that_missed_the_order_takes_it_later_and_a_second_recovery_f
                              ignore=shutil.ignore_patterns("*.socket", "warren-reserve"))
     two.start().says("have no majority")
     order = {"cluster_name": "fleet", "nodes": [one.name, two.name]}
-    urllib.request.urlopen(urllib.request.Request(
-        f"http://127.0.0.1:{one.port + 10000}/api/warren/recovery", json.dumps(order).encode(),
-        {"Authorization": "Basic Z3Vlc3Q6Z3Vlc3Q="}), timeout=30)
+    Management(one.port + 10000).do("POST", "warren/recovery", order)
     before.rename(two.wipe().data)  # no election is so quick: it has promised nothing meanwhile
     assert two.start().ready().has_all()
     one.at_rest(2)

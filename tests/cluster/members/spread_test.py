@@ -2,20 +2,17 @@
 
 import collections
 import concurrent.futures
-import json
 import re
 import urllib.request
 
 from fleet import Fleet, Node, wait_until
+from management import Management
 
 REACTORS = 4
 
 
 def put(node: Node, path: str, body: dict, method: str = "PUT") -> None:
-    headers = {"Authorization": "Basic Z3Vlc3Q6Z3Vlc3Q=", "Content-Type": "application/json"}
-    request = urllib.request.Request(f"http://{node.host}:{node.port + 10000}/api/{path}",
-                                     json.dumps(body).encode(), headers, method=method)
-    urllib.request.urlopen(request, timeout=30).close()
+    Management(node.port + 10000).do(method, path, body)
 
 
 def declare_concurrently(nodes: list[Node], prefix: str, arguments: dict) -> None:

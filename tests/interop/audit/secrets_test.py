@@ -1,6 +1,5 @@
 """Plants secrets, which all contain one word, and searches for that word."""
 
-import base64
 import contextlib
 import http.client
 import json
@@ -15,7 +14,7 @@ import pika
 import pytest
 from certificates import Authority
 from event_scene import ALL, Subscriber, connect
-from management import Management
+from management import Management, authorization
 from one_node import Node
 from port_blocks import module_ports
 from programs import PORT, ctl, run, written
@@ -46,9 +45,8 @@ def command_line(pid: int) -> str:
 
 def answer_to(user: str, path: str) -> str:
     """Of an endless stream, only the first event."""
-    login = base64.b64encode(f"{user}:{SECRET}".encode()).decode()
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", BASE + 1, 30)) as connection:
-        connection.request("GET", f"/api/{path}", headers={"Authorization": f"Basic {login}"})
+        connection.request("GET", f"/api/{path}", headers=authorization(f"{user}:{SECRET}"))
         with connection.getresponse() as reply:
             if "event-stream" in reply.headers.get("Content-Type", ""):
                 return str(next(line for line in reply if line.startswith(b"data:")))

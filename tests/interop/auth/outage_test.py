@@ -1,7 +1,6 @@
 """What clients of each protocol can do while a back end fails, is slow or hangs, and after their
 user is deleted."""
 
-import base64
 import contextlib
 import http.client
 import socket
@@ -16,7 +15,7 @@ import pika
 import pytest
 import timing
 from logins import OWN_PORT, SHARED_PORT, connect, log_of, login, may, may_publish, running
-from management import Management
+from management import Management, authorization
 from one_node import Node
 from port_blocks import module_ports
 from proton import Message
@@ -130,7 +129,7 @@ def test_a_deleted_user_loses_all_access_although_the_name_returns(node: Node,
 def test_a_deleted_user_gets_no_more_updates(node: Node, service: WebService) -> None:
     api = Management(node.port + 1)
     api.do("PUT", "users/viewer", {"password": "secret", "tags": "management"})
-    basic = {"Authorization": "Basic " + base64.b64encode(b"viewer:secret").decode()}
+    basic = authorization("viewer:secret")
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", api.port, timeout=60)) as page:
         page.request("GET", "/api/warren/updates?queues=queues", headers=basic)
         updates = Updates(page.getresponse())

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 from logins import SHARED_PORT, ctl, login, refusal, running
-from management import Management
+from management import Management, authorization
 from one_node import Node
 from warren_cluster import BUILD, wait_until
 
@@ -33,8 +33,7 @@ def node() -> Iterator[Node]:
 def status_from(address: str, node: Node, credentials: str) -> int:
     with contextlib.closing(http.client.HTTPConnection(
             "127.0.0.1", node.port + 1, timeout=30, source_address=(address, 0))) as client:
-        basic = base64.b64encode(credentials.encode()).decode()
-        client.request("GET", "/api/whoami", headers={"Authorization": f"Basic {basic}"})
+        client.request("GET", "/api/whoami", headers=authorization(credentials))
         return client.getresponse().status
 
 

@@ -1,21 +1,18 @@
 """RabbitMQ's configuration files start a node: every key of its schemas, and real nodes."""
 
-import base64
 import contextlib
-import json
 import os
 import pathlib
 import re
 import shutil
 import subprocess
-import urllib.request
 from collections.abc import Iterator, Sequence
-from typing import Any
 
 import pika
 import pytest
 import rabbitmq
 import rabbitmq42
+from management import request_json
 from packages import Unavailable
 from port_blocks import module_ports
 from warren_cluster import BUILD, wait_until
@@ -118,13 +115,6 @@ def wait_for_line(log: pathlib.Path, line: str) -> None:
         raise AssertionError(f"{error}:\n{log.read_text()}") from None
 
 
-def http(address: str, login: bytes) -> Any:
-    request = urllib.request.Request(
-        address, headers={"Authorization": "Basic " + base64.b64encode(login).decode()})
-    with urllib.request.urlopen(request, timeout=20) as reply:
-        return json.load(reply)
-
-
 def connect(user: str, password: str) -> pika.BlockingConnection:
     return pika.BlockingConnection(pika.ConnectionParameters(
         "127.0.0.1", PORT, "shop", pika.PlainCredentials(user, password)))
@@ -155,10 +145,10 @@ def test_a_folder_of_rabbitmqs_files_starts_a_node(tmp_path: pathlib.Path) -> No
         for name in ("hipe_compile", "rabbitmq_stream", "log.file"):
             assert log.read_text().count(f"{name} is ignored") == 1
         for prefix in ("", "/mq"):
-            who = http(f"http://127.0.0.1:{HTTP}{prefix}/api/whoami", b"anna:p#w")
+            who = request_json(f"http://127.0.0.1:{HTTP}{prefix}/api/whoami", login="anna:p#w")
             assert who["name"] == "anna"
-        assert str(tmp_path / "conf.d/10-limits.conf") in http(
-            f"http://127.0.0.1:{HTTP}/api/nodes", b"anna:p#w")[0]["config_files"]
+        assert str(tmp_path / "conf.d/10-limits.conf") in request_json(
+            f"http://127.0.0.1:{HTTP}/api/nodes", login="anna:p#w")[0]["config_files"]
         with pytest.raises(pika.exceptions.ProbableAuthenticationError):
             connect("guest", "guest")
         channel = connect("anna", "p#w").channel()
@@ -200,7 +190,7 @@ def test_pods_form_a_cluster_and_an_emptied_founder_rejoins_it(tmp_path: pathlib
     def await_all(i: int) -> None:
         wait_for_line(tmp_path / f"{i}.log", f"node rabbit@mq-{i}.nodes serves clients")
         nodes = f"http://127.0.91.{i + 1}:{HTTP}/api/nodes"
-        wait_until(lambda: len(http(nodes, b"guest:guest")) == 3)
+        wait_until(lambda: len(request_json(nodes)) == 3)
 
     with pod(1), pod(2):
         wait_for_line(tmp_path / "1.log", "no cluster member answers")

@@ -14,14 +14,14 @@ from typing import Any
 import many_queues
 import pika
 import pytest
-from management import Management
+from management import Management, authorization
 from one_node import Node
 from port_blocks import module_ports
 from warren_cluster import SANITIZED, wait_until
 
 PORT = module_ports()
 API = Management(PORT + 1)
-LOGIN = "Authorization: Basic " + base64.b64encode(b"guest:guest").decode()
+LOGIN = "Authorization: " + authorization()["Authorization"]
 MIB = 1 << 20
 
 

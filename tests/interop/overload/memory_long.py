@@ -5,7 +5,6 @@ ctest does not run this file, which needs about 8 GB of disk space:
     python -m pytest -rP tests/interop/overload/memory_long.py
 """
 
-import base64
 import contextlib
 import http.client
 import subprocess
@@ -18,13 +17,14 @@ import pika
 import pytest
 import wire
 from amqp_codec import content_header, decode_content_header, method
+from management import authorization
 from memory_budget_test import LIMIT, PORT, connect, declare, in_parallel, read_body
 from memory_cap import MemoryCap
 from one_node import Node
 
 MIB = 1 << 20
 PATIENCE = 1200
-LOGIN = {"Authorization": "Basic " + base64.b64encode(b"guest:guest").decode()}
+LOGIN = authorization()
 REPLY_TO = "amq.rabbitmq.reply-to"
 
 pytestmark = loads.pytestmark

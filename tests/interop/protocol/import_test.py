@@ -2,26 +2,17 @@
 
 import base64
 import hashlib
-import json
-import urllib.error
-import urllib.request
 
 import pika
 import pytest
 
 
 @pytest.fixture
-def post(cluster):
+def post(cluster, api):
     """Imports into a vhost of its own. Returns the reason of a refusal, or nothing."""
     def send(body):
-        data = body if isinstance(body, bytes) else json.dumps(body).encode()
-        try:
-            urllib.request.urlopen(urllib.request.Request(
-                f"http://{cluster.http_address(1)}/api/definitions/moved", data,
-                {"Authorization": "Basic Z3Vlc3Q6Z3Vlc3Q="}), timeout=30)
-        except urllib.error.HTTPError as error:
-            return json.load(error)["reason"]
-        return None
+        answer = api.ask("POST", "definitions/moved", body)
+        return answer.body["reason"] if answer.status >= 400 else None
 
     cluster.ctl(1, "add_vhost", "moved")
     yield send

@@ -1,14 +1,11 @@
 """Offsets of a stream's tracked consumers: seen, and set back by whoever wants to read again."""
 
-import base64
-import json
 import time
-import urllib.error
-import urllib.request
 import uuid
 
 import pytest
 
+from management import Management
 from warren_cluster import HTTP_OFFSET, wait_until
 
 
@@ -62,17 +59,12 @@ def offsets(cluster, stream, node=2):
 
 def put(cluster, stream, offset, consumer="billing", node=2):
     """The offset that it has now; or the status and the reason of a refusal."""
-    request = urllib.request.Request(
-        f"http://127.0.0.1:{cluster.port(node) + HTTP_OFFSET}/api/queues/%2F/{stream}/offsets",
-        json.dumps({"consumer": consumer, "offset": offset}).encode(), method="PUT")
-    request.add_header("Authorization", "Basic " + base64.b64encode(b"guest:guest").decode())
-    try:
-        with urllib.request.urlopen(request, timeout=30) as reply:
-            row = json.load(reply)
-    except urllib.error.HTTPError as refused:
-        return refused.code, json.load(refused)["reason"]
-    assert row["consumer"] == consumer
-    return row["offset"]
+    answer = Management(cluster.port(node) + HTTP_OFFSET).ask(
+        "PUT", f"queues/%2F/{stream}/offsets", {"consumer": consumer, "offset": offset})
+    if answer.status >= 400:
+        return answer.status, answer.body["reason"]
+    assert answer.body["consumer"] == consumer
+    return answer.body["offset"]
 
 
 def test_a_consumer_reads_again_from_wherever_it_is_told(cluster, connect, declare):

@@ -1,6 +1,5 @@
 """CORS and HSTS, a node without passwords, the login for metrics, and the first user's rights."""
 
-import base64
 import contextlib
 import http.client
 import os
@@ -8,7 +7,7 @@ import subprocess
 
 import pika
 import pytest
-from management import Management
+from management import Management, authorization
 from oidc_provider import OidcProvider
 from one_node import Node
 from port_blocks import module_ports
@@ -19,10 +18,6 @@ PORT, HTTP, METRICS = (module_ports() + step for step in (0, 1, 3))
 PAGE = "https://dashboard.example.com"
 HSTS = "max-age=31536000; includeSubDomains"
 ALLOW_ORIGIN = "Access-Control-Allow-Origin"
-
-
-def basic(login):
-    return {"Authorization": "Basic " + base64.b64encode(login.encode()).decode()}
 
 
 def warrenctl(*arguments, **variables):
@@ -46,7 +41,7 @@ def test_only_an_allowed_origin_may_call_the_api():
         for origin, login, status in ((PAGE, "guest:guest", 201), (PAGE, "guest:no", 401),
                                       (PAGE + ".example.net", "guest:guest", 403)):
             reply = send(HTTP, "PUT", "/api/vhosts/new",
-                         {"Origin": origin, "Sec-Fetch-Site": "cross-site", **basic(login)})
+                         {"Origin": origin, "Sec-Fetch-Site": "cross-site", **authorization(login)})
             assert reply.status == status
             assert reply.headers[ALLOW_ORIGIN] == (PAGE if origin == PAGE else None)
             assert reply.headers["Vary"] == "Origin"
@@ -70,7 +65,7 @@ def test_no_origin_gains_the_session_of_the_web_ui():
             "Origin": PAGE, "Access-Control-Request-Headers": "X-Requested-With, authorization"})
         assert preflight.headers["Access-Control-Allow-Headers"] == "authorization"
         for origin, granted in (PAGE, PAGE), ("null", None):
-            reply = send(HTTP, "GET", "/api/users", {"Origin": origin, **basic("guest:guest")})
+            reply = send(HTTP, "GET", "/api/users", {"Origin": origin, **authorization()})
             assert reply.headers[ALLOW_ORIGIN] == granted
         assert send(HTTP, "GET", "/", {"Origin": PAGE}).headers[ALLOW_ORIGIN] is None
         assert "Strict-Transport-Security" not in reply.headers
@@ -86,7 +81,7 @@ def test_with_basic_auth_disabled_only_tokens_and_the_local_socket_work(tmp_path
             "prometheus.tcp.port": METRICS, "prometheus.authentication.enabled": "true"}) as node:
         node.wait()
         token = provider.token("rabbitmq.tag:administrator rabbitmq.read:*/*")
-        for headers in (basic("guest:guest"), basic(f":{token}"), {}):
+        for headers in (authorization(), authorization(f":{token}"), {}):
             reply = send(HTTP, "GET", "/api/overview", headers)
             assert (reply.status, reply.body["reason"]) == (
                 401, "HTTP access denied: basic auth disabled")
@@ -101,7 +96,7 @@ def test_with_basic_auth_disabled_only_tokens_and_the_local_socket_work(tmp_path
         bearer = {"Authorization": "Bearer " + token}
         assert send(HTTP, "GET", "/api/overview", bearer).status == 200
         assert WebSession(HTTP).sign_in(token=token).ask("GET", "overview").status == 200
-        for headers in (bearer, basic("guest:guest")):
+        for headers in (bearer, authorization()):
             assert send(METRICS, "GET", "/metrics", headers).status == 200
 
         assert "guest" in warrenctl("--data-dir", tmp_path, "list_users").stdout
@@ -130,10 +125,11 @@ def test_a_scrape_needs_a_monitoring_user_who_still_exists():
         for path in ("/metrics", "/metrics/per-object", "/metrics/detailed?family=queue_metrics"):
             assert scrape({}, path) == 401
         assert scrape({}, method="HEAD") == 401
-        assert scrape(basic("monitoring:wrong")) == scrape(basic("management:secret")) == 401
-        assert scrape(basic("monitoring:secret")) == 200
+        assert scrape(authorization("monitoring:wrong")) == 401
+        assert scrape(authorization("management:secret")) == 401
+        assert scrape(authorization("monitoring:secret")) == 200
         api.do("DELETE", "users/monitoring")
-        assert scrape(basic("monitoring:secret")) == 401
+        assert scrape(authorization("monitoring:secret")) == 401
 
 
 def test_the_first_user_has_the_default_permissions_until_they_are_changed(tmp_path):

@@ -1,13 +1,12 @@
 """A node whose STOMP settings differ from the defaults."""
 
-import base64
 import socket
 from contextlib import closing
 
 import pytest
 import websocket
 from certificates import Authority
-from management import Management
+from management import Management, authorization
 from mqtt_cluster import MqttCluster
 from stomp_peer import Peer, encode
 from warren_cluster import HTTP_OFFSET
@@ -66,9 +65,9 @@ def test_a_certificate_logs_in_until_its_user_is_deleted(node, authority, api, n
 
 
 def test_http_authorization_overrides_the_login(node, api, name):
-    header = "Authorization: Basic " + base64.b64encode(f"{name}:secret".encode()).decode()
+    header = authorization(f"{name}:secret")
     url = f"ws://127.0.0.1:{node.base_port + 2}/ws"
-    with closing(websocket.create_connection(url, 60, header=[header])) as client:
+    with closing(websocket.create_connection(url, 60, header=header)) as client:
         client.send(encode("CONNECT", login="guest", passcode="guest"))
         assert client.recv().startswith("CONNECTED")
         assert name in [row["user"] for row in api.get("connections")]

@@ -1,6 +1,5 @@
 """A node with all three TLS listeners, and clients for it."""
 
-import base64
 import contextlib
 import http.client
 import json
@@ -13,7 +12,7 @@ from typing import Any, Self
 import pika
 from certificates import Pair
 from idle_clients import IdleClient
-from management import Management
+from management import Management, authorization
 from one_node import Node
 from port_blocks import reserve_ports
 from warren_cluster import CTL, wait_until
@@ -89,7 +88,7 @@ class TlsNode(Node):
         with contextlib.closing(http.client.HTTPSConnection(
                 "localhost", port, context=self.context(), timeout=20)) as client:
             client.request("POST" if body else "GET", path, json.dumps(body) if body else None,
-                           {"Authorization": "Basic " + base64.b64encode(b"guest:guest").decode()})
+                           authorization())
             reply = client.getresponse()
             return reply.status, reply.read().decode()
 

@@ -6,13 +6,14 @@ import gzip
 import time
 
 import pytest
+from management import authorization
 from port_blocks import module_ports
 from warren_cluster import wait_until
 from web_session import WebSession, send
 
 GUEST = {"username": "guest", "password": "guest"}
 PROVIDER = f"http://127.0.0.1:{module_ports()}"  # as in conftest.py
-BASIC = {"Authorization": "Basic Z3Vlc3Q6Z3Vlc3Q="}
+BASIC = authorization()
 
 
 @pytest.mark.parametrize("root", ["/", "/mq/"])
