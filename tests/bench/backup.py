@@ -25,11 +25,8 @@ from warren_cluster import BUILD, CTL, Cluster
 
 @contextlib.contextmanager
 def new_cluster(nodes: int) -> Iterator[Cluster]:
-    cluster = Cluster(nodes)
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with Cluster(nodes) as cluster:
+        yield cluster
 
 
 def perf(cluster: Cluster, *arguments: object) -> Any:

@@ -29,12 +29,9 @@ Row = dict[str, float]
 
 @contextlib.contextmanager
 def started(count: int = 3) -> Iterator[Cluster]:
-    cluster = Cluster(count, PORT, settings=["warren.reactors=0"])
-    try:
-        cluster.start().wait_for_leaders(1)
+    with Cluster(count, PORT, settings=["warren.reactors=0"]) as cluster:
+        cluster.wait_for_leaders(1)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 def perf(cluster: Cluster, **flags: object) -> dict:

@@ -41,9 +41,7 @@ def main():
     parser.add_argument("--delay", type=int, default=300,
                         help="seconds, more than publishing takes")
     options = parser.parse_args()
-    cluster = Cluster(nodes=3)
-    try:
-        cluster.start()
+    with Cluster(nodes=3) as cluster:
         began = time.monotonic()
         delay = ("--delay", options.delay * 1000)
         sent = perf(cluster, 1, "--producers", 2, "--consumers", 0, "--confirm", 4000,
@@ -75,8 +73,6 @@ def main():
         print(f"{got['consumed']} consumed, {got['redelivered']} marked redelivered; late by "
               f"p50 {late['p50_ms']:.0f} ms, p99 {late['p99_ms']:.0f} ms")
         assert row(cluster, other)["messages"] == 0
-    finally:
-        cluster.destroy()
 
 
 if __name__ == "__main__":

@@ -128,13 +128,9 @@ def main() -> None:
     if unknown := set(options.measures) - set(MEASURES):
         parser.error(f"no measure is called {min(unknown)}; there are {', '.join(MEASURES)}")
     for name in options.measures or MEASURES:
-        cluster = StreamCluster()
-        try:
-            cluster.start()
+        with StreamCluster() as cluster:
             cluster.wait_for_leaders(1)
             MEASURES[name](cluster, options)
-        finally:
-            cluster.destroy()
 
 
 if __name__ == "__main__":

@@ -117,9 +117,7 @@ def main() -> None:
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     connected = range(options.sessions - options.connected, options.sessions)
-    cluster = MqttCluster(nodes=NODES)
-    try:
-        cluster.start()
+    with MqttCluster(nodes=NODES) as cluster:
         began = time.monotonic()
         peers = []
         for first in range(0, options.sessions, BATCH):
@@ -131,8 +129,6 @@ def main() -> None:
                    if 1 + number % NODES == NODES}
         if not (measure_kill(cluster, victims) and is_light):
             sys.exit("a target is missed")
-    finally:
-        cluster.destroy()
 
 
 if __name__ == "__main__":

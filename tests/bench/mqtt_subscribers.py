@@ -106,17 +106,13 @@ def main() -> None:
     options = parser.parse_args()
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
-    cluster = MqttCluster(nodes=NODES)
-    try:
-        cluster.start()
+    with MqttCluster(nodes=NODES) as cluster:
         meter = Meter(cluster)
         measure_hub(cluster, meter, options.subscriptions)
         for clean in (True, False):
             measure_fleet(cluster, meter, options.devices, clean)
         if meter.missed:
             sys.exit(f"a target is missed: {', '.join(meter.missed)}")
-    finally:
-        cluster.destroy()
 
 
 if __name__ == "__main__":

@@ -96,13 +96,9 @@ def main() -> None:
     for measure in (lambda cluster: compare_rates(cluster, options),
                     lambda cluster: measure_waiting_keys(cluster, options.waiting),
                     lambda cluster: measure_stuck_key(cluster, options.stuck)):
-        cluster = Cluster(nodes=3)
-        try:
-            cluster.start()
+        with Cluster(nodes=3) as cluster:
             cluster.wait_for_leaders(1)
             measure(cluster)
-        finally:
-            cluster.destroy()
 
 
 if __name__ == "__main__":

@@ -97,13 +97,9 @@ def main() -> int:
     parser.add_argument("--size", type=int, default=1024, help="of a message, in bytes")
     parser.add_argument("--rate", type=int, default=2000, help="publishes per second; 0: a flood")
     options = parser.parse_args()
-    cluster = Cluster(nodes=3)
-    try:
-        cluster.start()
+    with Cluster(nodes=3) as cluster:
         cluster.wait_for_leaders(1)
         return 0 if measure(cluster, options) else 1
-    finally:
-        cluster.destroy()
 
 
 if __name__ == "__main__":

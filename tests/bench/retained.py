@@ -53,9 +53,7 @@ def main() -> None:
     parser.add_argument("--topics", type=int, default=1_000_000, help="a multiple of 1000")
     parser.add_argument("--nodes", type=int, default=3)
     options = parser.parse_args()
-    cluster = MqttCluster(nodes=options.nodes)
-    try:
-        cluster.start()
+    with MqttCluster(nodes=options.nodes) as cluster:
         empty = resident(cluster)
         publish(cluster, options.topics, BATCH)
         warm = resident(cluster)
@@ -73,8 +71,6 @@ def main() -> None:
         subscribe(cluster, "fleet/site07/#", options.topics // SITES)
         subscribe(cluster, "#", options.topics)
         assert each <= MAX_BYTES
-    finally:
-        cluster.destroy()
 
 
 if __name__ == "__main__":

@@ -286,15 +286,11 @@ def main():
     parser.add_argument("--empty", type=int, default=128, help="MiB that an empty node may have")
     parser.add_argument("--data", help="an empty directory on the disk that is meant")
     options = parser.parse_args()
-    cluster = Cluster(nodes=options.nodes, data=options.data,
-                      settings=["vm_memory_high_watermark.absolute=8GiB",
-                                "disk_free_limit.absolute=1GiB"])
-    try:
-        cluster.start()
+    with Cluster(nodes=options.nodes, data=options.data,
+                 settings=["vm_memory_high_watermark.absolute=8GiB",
+                           "disk_free_limit.absolute=1GiB"]) as cluster:
         cluster.wait_for_leaders(1)
         measure(cluster, options)
-    finally:
-        cluster.destroy()
 
 
 if __name__ == "__main__":

@@ -197,17 +197,13 @@ def main():
         print("catch_up.py: SKIPPED: not applicable to a sanitizer's memory and speed", flush=True)
         return SKIPPED
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("catch_up.py: ended by SIGTERM"))
-    cluster = Cluster(nodes=3, settings=["test.placement=true"])
-    try:
-        cluster.start()
+    with Cluster(nodes=3, settings=["test.placement=true"]) as cluster:
         broken = check(cluster, options)
         if broken:
             print(cluster.logs())
         for sentence in broken:
             print(f"BROKEN: {sentence}", flush=True)
         return 1 if broken else 0
-    finally:
-        cluster.destroy()
 
 
 if __name__ == "__main__":

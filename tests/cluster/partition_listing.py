@@ -27,9 +27,7 @@ def main() -> int:
         print(f"skipped: {why}")
         return 77
     network.enter()
-    cluster = NetworkCluster()
-    try:
-        cluster.start()
+    with NetworkCluster() as cluster:
         cluster.network.cut_between([2], [3])
         expect(cluster, 1, [[], [3], [2]])
         cluster.network.cut_between([1], [3])
@@ -39,8 +37,6 @@ def main() -> int:
         cluster.kill(3)
         wait_until(lambda: not cluster.http(1, "/api/nodes")[2]["running"])
         expect(cluster, 1, [[], [], []])
-    finally:
-        cluster.destroy()
     return 0
 
 

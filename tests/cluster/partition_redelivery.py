@@ -102,14 +102,10 @@ def main() -> int:
         print(f"skipped: {why}")
         return 77
     network.enter()
-    cluster = NetworkCluster()
-    try:
-        cluster.start()
+    with NetworkCluster() as cluster:
         check(cluster)
         check_ack_in_transit(cluster)
         check_late_commit(cluster)
-    finally:
-        cluster.destroy()
     return 0
 
 

@@ -27,14 +27,11 @@ LEASE = 2.5  # s that a node routes without a word of the catalog's leader
 @pytest.fixture(scope="module")
 def cluster():
     programs = os.environ.get("WARREN_TEST_PROGRAMS")  # another build's, to see it fail
-    cluster = Cluster(nodes=3,
-                      settings=["default_user = admin", "default_pass = secret",
-                                "warren.shutdown_timeout_ms = 400000"],
-                      **({"programs": pathlib.Path(programs)} if programs else {}))
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with Cluster(nodes=3,
+                 settings=["default_user = admin", "default_pass = secret",
+                           "warren.shutdown_timeout_ms = 400000"],
+                 **({"programs": pathlib.Path(programs)} if programs else {})) as cluster:
+        yield cluster
 
 
 def connect(cluster, node):

@@ -47,9 +47,7 @@ def main():
     parser.add_argument("--mib", type=int, default=150, help="of messages in each of two queues")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("space_back.py: ended by SIGTERM"))
-    cluster = Cluster(nodes=3)
-    try:
-        cluster.start()
+    with Cluster(nodes=3) as cluster:
         cluster.wait_for_leaders(1)
         for queue in ("emptied", "deleted"):
             publish(cluster, queue, options.mib)
@@ -67,8 +65,6 @@ def main():
         wait_until(lambda: max(disk(cluster)) < LEFT, timeout=timing.deadline(60),
                    what=f"the space of two queues: {[one // MIB for one in disk(cluster)]} MiB")
         print(f"{max(full) // MIB} MiB of a node came back in {time.monotonic() - began:.0f} s")
-    finally:
-        cluster.destroy()
 
 
 if __name__ == "__main__":

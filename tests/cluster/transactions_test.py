@@ -23,13 +23,9 @@ METRICS_OFFSET = HTTP_OFFSET + 20
 
 @contextlib.contextmanager
 def running(nodes):
-    cluster = Cluster(nodes, settings=["test.placement=true"])
-    try:
-        cluster.start()
+    with Cluster(nodes, settings=["test.placement=true"]) as cluster:
         cluster.wait_for_leaders(1)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 @pytest.fixture(scope="module")

@@ -54,15 +54,12 @@ def watch(cluster: Cluster, work: concurrent.futures.Future) -> dict[str, list[f
 def main() -> int:
     argparse.ArgumentParser(description=__doc__).parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("wide_fanout.py: ended by SIGTERM"))
-    cluster = Cluster(settings=["warren.reactors=1"])
-    try:
-        cluster.start().wait_for_leaders(1)
+    with Cluster(settings=["warren.reactors=1"]) as cluster:
+        cluster.wait_for_leaders(1)
         with concurrent.futures.ProcessPoolExecutor(1) as other_process:
             work = other_process.submit(flood, cluster.parameters(1))
             took = watch(cluster, work)
         assert work.result() == {MESSAGES}, f"the queues had {work.result()} messages"
-    finally:
-        cluster.destroy()
     for name, waits in took.items():
         print(f"{name}: p99 {statistics.quantiles(waits, n=100)[-1]:.1f} ms, "
               f"longest {max(waits):.1f} ms of {len(waits)}")

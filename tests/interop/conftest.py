@@ -13,11 +13,8 @@ from warren_cluster import HTTP_OFFSET, Cluster
 
 @pytest.fixture(scope="session")
 def cluster():
-    cluster = Cluster(nodes=3)
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with Cluster(nodes=3) as cluster:
+        yield cluster
 
 
 @pytest.fixture

@@ -21,11 +21,8 @@ PAGES = [*ONE_NODE_PAGES, "start/getting-started.md", "develop/clients.md"]
 
 @pytest.fixture(scope="module")
 def node():
-    cluster = Cluster(nodes=1)
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with Cluster(nodes=1) as cluster:
+        yield cluster
 
 
 @pytest.fixture

@@ -17,11 +17,8 @@ WITH_MQTT = ["mqtt.enabled=true"]
 
 @contextlib.contextmanager
 def running(nodes: int, port: int = OWN_PORT, **options) -> Iterator[Cluster]:
-    cluster = Cluster(nodes, port, **options)
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with Cluster(nodes, port, **options) as cluster:
+        yield cluster
 
 
 def api_of(cluster: Cluster) -> Management:

@@ -61,11 +61,8 @@ def running(settings):
     if why := network.missing():
         pytest.skip(why)
     network.enter()
-    cluster = NetworkCluster(settings=settings)
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with NetworkCluster(settings=settings) as cluster:
+        yield cluster
 
 
 def publish(cluster, node, queue, numbers):

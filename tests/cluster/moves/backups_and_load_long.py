@@ -17,14 +17,10 @@ MIB = 1 << 20
 
 @contextlib.contextmanager
 def running(nodes: int, *settings: str) -> Iterator[Cluster]:
-    cluster = Cluster(nodes=nodes, settings=settings)
-    try:
-        cluster.start()
+    with Cluster(nodes=nodes, settings=settings) as cluster:
         cluster.wait_for_leaders(1)
         yield cluster
         print(cluster.logs())
-    finally:
-        cluster.destroy()
 
 
 def read_all(channel: BlockingChannel, queue: str) -> list[bytes]:

@@ -16,14 +16,10 @@ LARGE = bytes(range(256)) * 12_000  # it travels in parts
 
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[Cluster]:
-    started = Cluster(nodes=3)
-    try:
-        started.start()
+    with Cluster(nodes=3) as started:
         started.wait_for_leaders(1)
         yield started
         print(started.logs())
-    finally:
-        started.destroy()
 
 
 @pytest.fixture

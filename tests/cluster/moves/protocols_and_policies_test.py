@@ -14,14 +14,10 @@ from warren_cluster import wait_until
 
 @pytest.fixture(scope="module")
 def node() -> Iterator[MqttCluster]:
-    started = MqttCluster(nodes=1)
-    try:
-        started.start()
+    with MqttCluster(nodes=1) as started:
         started.wait_for_leaders(1)
         yield started
         print(started.logs())
-    finally:
-        started.destroy()
 
 
 @pytest.fixture

@@ -17,13 +17,9 @@ queue_numbers = itertools.count()
 
 @pytest.fixture(scope="session")
 def cluster() -> Iterator[Cluster]:
-    cluster = Cluster(nodes=3, settings=["test.placement=true"])
-    try:
-        cluster.start()
+    with Cluster(nodes=3, settings=["test.placement=true"]) as cluster:
         cluster.wait_for_leaders(1)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 @pytest.fixture

@@ -284,13 +284,10 @@ def test_failed_transactions_do_not_keep_their_outcomes_in_memory():
 
 @pytest.fixture
 def short_timeout_cluster():
-    cluster = Cluster(base_port=OWN_PORT,
-                      settings=["test.placement=true", "publish.timeout_ms=2000"])
-    try:
-        cluster.start().wait_for_leaders(1)
+    with Cluster(base_port=OWN_PORT,
+                 settings=["test.placement=true", "publish.timeout_ms=2000"]) as cluster:
+        cluster.wait_for_leaders(1)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 def test_a_commit_without_a_quorum_is_not_accepted_and_stays_atomic(short_timeout_cluster):

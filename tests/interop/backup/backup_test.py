@@ -162,11 +162,8 @@ def kill_a_node_during_a_backup(cluster: Cluster, folder: Path) -> None:
 
 @pytest.fixture(scope="module")
 def source() -> Iterator[Cluster]:
-    cluster = Cluster(3, SOURCE_PORT)
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with Cluster(3, SOURCE_PORT) as cluster:
+        yield cluster
 
 
 @pytest.fixture(scope="module")

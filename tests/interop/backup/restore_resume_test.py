@@ -205,9 +205,7 @@ def test_a_full_restore_survives_a_kill_after_every_request(source: Node, folder
 
 
 def test_a_restore_outlasts_a_failover_and_the_death_of_its_node(folder: Path) -> None:
-    cluster = Cluster(3, CLUSTER_PORT)
-    try:
-        cluster.start()
+    with Cluster(3, CLUSTER_PORT) as cluster:
         ports = {node: cluster.port(node) + HTTP_OFFSET for node in (1, 2, 3)}
         code, output = restore_through_proxy(ports[1], ["--timeout=10", folder],
                                              at_records(3, lambda: cluster.kill(1)))
@@ -223,8 +221,6 @@ def test_a_restore_outlasts_a_failover_and_the_death_of_its_node(folder: Path) -
         assert code == 0, output
         with channel_at(cluster.port(survivor)) as channel:
             assert_whole(output, channel, Management(ports[survivor]))
-    finally:
-        cluster.destroy()
 
 
 def test_a_resumed_queue_gets_its_bindings_and_the_same_backup(source: Node, folder: Path) -> None:

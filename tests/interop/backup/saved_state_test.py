@@ -22,12 +22,8 @@ DAY_S = 86_400
 
 @contextlib.contextmanager
 def node_at(port: int) -> Iterator[MqttCluster]:
-    cluster = MqttCluster(1, port)
-    try:
-        cluster.start()
+    with MqttCluster(1, port) as cluster:
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 @pytest.fixture(scope="module")

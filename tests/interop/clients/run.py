@@ -248,17 +248,13 @@ def play_broker(clients, address):
 
 
 def play_all(clients):
-    cluster = Cluster(nodes=3)
-    try:
-        cluster.start()
+    with Cluster(nodes=3) as cluster:
         nodes = [f"127.0.0.1:{cluster.port(number)}" for number in (1, 2, 3)]
         said = zip(clients, play_calm(clients, nodes), play_failover(clients, cluster, nodes))
         for client, first, second in said:
             take_down(client, judge.tables()[client.table], judge.pending(), first + second)
         if any(client.failures for client in clients):
             print(cluster.logs())
-    finally:
-        cluster.destroy()
 
 
 def print_results(clients):

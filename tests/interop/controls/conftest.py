@@ -11,13 +11,9 @@ from warren_cluster import IMPATIENT
 
 @pytest.fixture(scope="session")
 def cluster() -> Iterator[MqttCluster]:
-    cluster = MqttCluster(nodes=3, settings=[IMPATIENT])
-    try:
-        cluster.start()
+    with MqttCluster(nodes=3, settings=[IMPATIENT]) as cluster:
         cluster.wait_for_leaders(1)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 @pytest.fixture

@@ -18,11 +18,8 @@ vhost_numbers = itertools.count(1)
 
 @pytest.fixture(scope="session")
 def other_cluster() -> Iterator[Cluster]:
-    cluster = Cluster(nodes=1)
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with Cluster(nodes=1) as cluster:
+        yield cluster
 
 
 @pytest.fixture(scope="session")

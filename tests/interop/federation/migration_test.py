@@ -15,11 +15,8 @@ def place(site: Site) -> Place:
 @pytest.fixture
 def new_port() -> Iterator[int]:
     """Of a cluster for one test, because a migration renames it."""
-    cluster = Cluster(nodes=1)
-    try:
-        yield cluster.start().port(1)
-    finally:
-        cluster.destroy()
+    with Cluster(nodes=1) as cluster:
+        yield cluster.port(1)
 
 
 def fill_inbox(site: Site) -> None:

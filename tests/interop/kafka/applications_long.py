@@ -168,18 +168,15 @@ def wait_for_progress(programs, count, node=1):
 
 @pytest.fixture(scope="module")
 def programs(tmp_path_factory):
-    cluster = KafkaCluster(nodes=3, settings=[
-        "kafka.advertised_host=127.0.0.1", "warren.cleaner_interval_ms=500",
-        "warren.cleaner_min_age_ms=0"])
-    try:
-        cluster.start().wait_for_leaders(1)
+    with KafkaCluster(nodes=3, settings=[
+            "kafka.advertised_host=127.0.0.1", "warren.cleaner_interval_ms=500",
+            "warren.cleaner_min_age_ms=0"]) as cluster:
+        cluster.wait_for_leaders(1)
         with KafkaClient(cluster.kafka_address(1)) as client:
             for topic in ("words", "counts", "echoes"):
                 client.create_topic(topic, 1 if topic == "echoes" else PARTITIONS)
         with contextlib.closing(Programs(cluster, tmp_path_factory.mktemp("programs"))) as started:
             yield started
-    finally:
-        cluster.destroy()
 
 
 @pytest.fixture(scope="module")

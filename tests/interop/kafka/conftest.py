@@ -27,13 +27,9 @@ SETTINGS = [
 
 @pytest.fixture(scope="session")
 def cluster() -> Iterator[KafkaCluster]:
-    cluster = KafkaCluster(nodes=3, settings=SETTINGS)
-    try:
-        cluster.start()
+    with KafkaCluster(nodes=3, settings=SETTINGS) as cluster:
         cluster.wait_for_leaders(1)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 @pytest.fixture(autouse=True)

@@ -31,12 +31,9 @@ def await_records(partition, expected, node=1):
 
 @pytest.fixture(scope="module")
 def node():
-    cluster = KafkaCluster(nodes=1, settings=[
-        "kafka.advertised_host=127.0.0.1", "warren.cleaner_interval_ms=10"])
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with KafkaCluster(nodes=1, settings=[
+            "kafka.advertised_host=127.0.0.1", "warren.cleaner_interval_ms=10"]) as cluster:
+        yield cluster
 
 
 def test_batches_of_every_codec_are_cleaned_and_tombstones_expire_later(cluster, name):

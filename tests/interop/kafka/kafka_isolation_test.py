@@ -76,10 +76,9 @@ def test_an_assignment_to_an_unknown_broker_says_so(peer: Callable[..., KafkaPee
 
 
 def test_raft_groups_without_a_quorum_fail_only_their_own_part() -> None:
-    cluster = KafkaCluster(settings=["kafka.advertised_host=127.0.0.1", "warren.replicas=1",
-                                     "publish.timeout_ms=600000"])
-    try:
-        cluster.start().wait_for_leaders(1)
+    with KafkaCluster(settings=["kafka.advertised_host=127.0.0.1", "warren.replicas=1",
+                                "publish.timeout_ms=600000"]) as cluster:
+        cluster.wait_for_leaders(1)
         with (KafkaClient(cluster.kafka_address(1)) as one,
               KafkaClient(cluster.kafka_address(2)) as two):
             one.create_topic("t", 8)
@@ -102,5 +101,3 @@ def test_raft_groups_without_a_quorum_fail_only_their_own_part() -> None:
             assert "its list of Kafka groups is incomplete" in cluster.logs(1000)
             deletion = one.call(DELETE_RECORDS, 1, timeout_ms=50, topics=one_partition("t", lost))
             assert deletion.topics[0].partitions[0].error == TIMED_OUT
-    finally:
-        cluster.destroy()

@@ -230,11 +230,8 @@ def test_the_storage_limit_refuses_batches(peer, api, vhost):
 @pytest.fixture(scope="module")
 def single():
     """Alarms and backups concern a whole cluster."""
-    cluster = KafkaCluster(nodes=1, settings=["kafka.advertised_host=127.0.0.1"])
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with KafkaCluster(nodes=1, settings=["kafka.advertised_host=127.0.0.1"]) as cluster:
+        yield cluster
 
 
 def declare_stream(cluster, name):

@@ -31,11 +31,8 @@ PRODUCER = {"producer_id": 7, "producer_epoch": 0, "base_sequence": 0}
 
 @pytest.fixture(scope="module")
 def node() -> Iterator[KafkaCluster]:
-    cluster = KafkaCluster(nodes=1, settings=["kafka.advertised_host=127.0.0.1"])
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with KafkaCluster(nodes=1, settings=["kafka.advertised_host=127.0.0.1"]) as cluster:
+        yield cluster
 
 
 def delete_below(client: KafkaClient, topic: str, offset: int) -> None:

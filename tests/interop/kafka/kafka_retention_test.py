@@ -75,11 +75,8 @@ def test_an_expired_topic_is_empty_and_goes_on_at_its_end(admin, producer, creat
 
 @pytest.fixture(scope="module")
 def node():
-    cluster = KafkaCluster(nodes=1, settings=["kafka.advertised_host=127.0.0.1"])
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with KafkaCluster(nodes=1, settings=["kafka.advertised_host=127.0.0.1"]) as cluster:
+        yield cluster
 
 
 def restore(node, stream, folder, *options):

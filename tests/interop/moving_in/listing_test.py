@@ -296,11 +296,8 @@ def test_a_full_node_says_so() -> None:
 
 @pytest.fixture
 def cluster() -> Iterator[Cluster]:
-    nodes = Cluster()
-    try:
-        yield nodes.start()
-    finally:
-        nodes.destroy()
+    with Cluster() as nodes:
+        yield nodes
 
 
 def test_all_nodes_are_added_up(cluster: Cluster) -> None:

@@ -128,9 +128,7 @@ def test_a_shovel_that_failed_says_why_and_can_be_restarted(here: Place) -> None
 
 
 def test_another_node_goes_on_after_a_death() -> None:
-    cluster = Cluster(3)
-    try:
-        cluster.start()
+    with Cluster(3) as cluster:
         places = {n: Place(cluster.port(n), cluster.port(n) + 10000, "shovels") for n in (1, 2, 3)}
         wait_until(lambda: places[1].make().api.ask("PUT", "feature-flags/all/enable").status < 300)
         put(places[1], "s", src_queue="from", dest_queue="to")
@@ -143,14 +141,10 @@ def test_another_node_goes_on_after_a_death() -> None:
         wait_until(lambda: cluster.number_of(row(other, "s")["node"]) != first, timeout=60)
         fill(other, "from", range(20))
         assert [int(one.body) for one in other.read("to", b"19")] == list(range(20))
-    finally:
-        cluster.destroy()
 
 
 def test_the_count_of_messages_survives_a_lost_quorum() -> None:
-    cluster = Cluster(3)
-    try:
-        cluster.start()
+    with Cluster(3) as cluster:
         places = {n: Place(cluster.port(n), cluster.port(n) + 10000, "shovels") for n in (1, 2, 3)}
         wait_until(lambda: places[1].make().api.ask("PUT", "feature-flags/all/enable").status < 300)
         fill(places[1], "from", range(2))
@@ -171,5 +165,3 @@ def test_the_count_of_messages_survives_a_lost_quorum() -> None:
         fill(place, "from", range(2, 10))
         wait_until(lambda: place.api.ask("GET", "parameters/shovel/shovels/s").status == 404)
         assert (place.count("to"), place.count("from")) == (3, 7)
-    finally:
-        cluster.destroy()

@@ -14,13 +14,9 @@ name_numbers = itertools.count()
 
 @pytest.fixture(scope="session")
 def cluster() -> Iterator[MqttCluster]:
-    cluster = MqttCluster(nodes=3, settings=["test.placement=true"])
-    try:
-        cluster.start()
+    with MqttCluster(nodes=3, settings=["test.placement=true"]) as cluster:
         cluster.wait_for_leaders(1)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 @pytest.fixture

@@ -18,11 +18,8 @@ DEVICES, BATCH = 100_000, 500
 
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[MqttCluster]:
-    cluster = MqttCluster(nodes=1, settings=["vm_memory_high_watermark.absolute=1GiB"])
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with MqttCluster(nodes=1, settings=["vm_memory_high_watermark.absolute=1GiB"]) as cluster:
+        yield cluster
 
 
 def add_devices(cluster: MqttCluster, numbers: range) -> None:

@@ -7,10 +7,6 @@ from warren_cluster import Cluster
 
 @pytest.fixture(scope="session")
 def cluster():
-    cluster = Cluster(nodes=3)
-    try:
-        cluster.start()
+    with Cluster(nodes=3) as cluster:
         cluster.wait_for_leaders(1)
         yield cluster
-    finally:
-        cluster.destroy()

@@ -6,9 +6,7 @@ from warren_cluster import Cluster
 
 
 def test_a_close_without_a_quorum_is_an_error():
-    cluster = Cluster(nodes=3, settings=["channel_operation_timeout=3000"])
-    try:
-        cluster.start()
+    with Cluster(nodes=3, settings=["channel_operation_timeout=3000"]) as cluster:
         cluster.wait_for_leaders(1)
         channels = [cluster.connect(1).channel() for _ in range(2)]
         channels[0].queue_declare("acked", durable=True)
@@ -24,5 +22,3 @@ def test_a_close_without_a_quorum_is_an_error():
                 closed.close()
             assert error.value.reply_code == 541
             assert "may not be committed" in error.value.reply_text
-    finally:
-        cluster.destroy()

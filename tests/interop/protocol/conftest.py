@@ -9,13 +9,9 @@ from warren_cluster import Cluster
 
 @pytest.fixture(scope="session")
 def cluster():
-    cluster = Cluster(nodes=3, settings=["test.placement=true"])
-    try:
-        cluster.start()
+    with Cluster(nodes=3, settings=["test.placement=true"]) as cluster:
         cluster.wait_for_leaders(1)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 @pytest.fixture

@@ -11,11 +11,8 @@ SETTINGS = ["default_user = rabbit", "default_pass = carrot", "default_vhost = b
 
 @pytest.fixture
 def renamed():
-    cluster = Cluster(nodes=1, settings=SETTINGS)
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with Cluster(nodes=1, settings=SETTINGS) as cluster:
+        yield cluster
 
 
 def open_as(cluster, user, password, vhost):

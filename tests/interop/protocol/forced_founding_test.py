@@ -11,14 +11,11 @@ NODES = (1, 2, 3)
 
 @pytest.fixture
 def cluster():
-    cluster = Cluster(nodes=3)
-    try:
-        cluster.start().stop()
+    with Cluster(nodes=3) as cluster:
+        cluster.stop()
         for node in NODES:
             shutil.rmtree(cluster.node(node)["data_directory"])
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 def test_who_answers_founds_and_the_others_join(cluster):

@@ -11,13 +11,9 @@ from stomp_peer import Peer
 
 @pytest.fixture(scope="session")
 def cluster() -> Iterator[MqttCluster]:
-    cluster = MqttCluster(nodes=3)
-    try:
-        cluster.start()
+    with MqttCluster(nodes=3) as cluster:
         cluster.wait_for_leaders(1)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 @pytest.fixture

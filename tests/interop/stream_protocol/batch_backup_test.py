@@ -15,11 +15,8 @@ from warren_cluster import CTL, HTTP_OFFSET
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[StreamCluster]:
     """A backup copies everything, so these tests do not share the suite's cluster."""
-    cluster = StreamCluster(nodes=1, settings=["stream.frame_max=4000000"])
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with StreamCluster(nodes=1, settings=["stream.frame_max=4000000"]) as cluster:
+        yield cluster
 
 
 @pytest.fixture

@@ -13,14 +13,11 @@ from web_session import WebSession
 
 @pytest.fixture(scope="session")
 def cluster() -> Iterator[Cluster]:
-    cluster = Cluster(nodes=3, settings=[
-        "management.path_prefix=/mq", "management.login_session_timeout=30",
-        "management.oauth_enabled=true", "management.oauth_client_id=warren-ui",
-        f"management.oauth_provider_url=http://127.0.0.1:{module_ports()}/realm"])
-    try:
-        yield cluster.start()
-    finally:
-        cluster.destroy()
+    with Cluster(nodes=3, settings=[
+            "management.path_prefix=/mq", "management.login_session_timeout=30",
+            "management.oauth_enabled=true", "management.oauth_client_id=warren-ui",
+            f"management.oauth_provider_url=http://127.0.0.1:{module_ports()}/realm"]) as cluster:
+        yield cluster
 
 
 @pytest.fixture
