@@ -1,6 +1,7 @@
 """One three-node cluster for all interoperability tests of a run."""
 
 import contextlib
+import uuid
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -31,6 +32,12 @@ def connect(cluster):
     for connection in opened:
         with contextlib.suppress(pika.exceptions.AMQPError):  # the test may have killed its node
             connection.close()
+
+
+@pytest.fixture
+def name() -> str:
+    """A word that no other test uses."""
+    return uuid.uuid4().hex
 
 
 @pytest.fixture

@@ -1,10 +1,10 @@
 import pathlib
 import shutil
-import subprocess
 from collections.abc import Iterator
 
 import pytest
 from fleet import SECRET, Fleet
+from preload import compile_into
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -12,10 +12,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 @pytest.fixture(scope="session")
 def sync_delays(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     """The FOLDER of sync_delay.c."""
-    folder = tmp_path_factory.mktemp("syncs")
-    subprocess.run([shutil.which("clang-19") or "cc", "-shared", "-fPIC", f'-DFOLDER="{folder}"',
-                    HERE / "sync_delay.c", "-o", folder / "sync_delay.so"], check=True)
-    return folder
+    return compile_into(tmp_path_factory.mktemp("syncs"), HERE / "sync_delay.c")
 
 
 @pytest.fixture

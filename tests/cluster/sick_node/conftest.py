@@ -1,11 +1,11 @@
 import pathlib
 import shutil
-import subprocess
 from collections.abc import Iterator
 
 import pytest
 from fleet import SECRET, Fleet, Node
 from operations import METRICS_OFFSET, MQTT_OFFSET
+from preload import compile_into
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -18,10 +18,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 @pytest.fixture(scope="session")
 def flags(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     """The FOLDER of hanging_disk.c."""
-    folder = tmp_path_factory.mktemp("flags")
-    subprocess.run([shutil.which("clang-19") or "cc", "-shared", "-fPIC", f'-DFOLDER="{folder}"',
-                    HERE / "hanging_disk.c", "-o", folder / "hanging_disk.so"], check=True)
-    return folder
+    return compile_into(tmp_path_factory.mktemp("flags"), HERE / "hanging_disk.c")
 
 
 @pytest.fixture(scope="module")

@@ -1,10 +1,10 @@
 import pathlib
 import shutil
-import subprocess
 from collections.abc import Iterator
 
 import pytest
 from fleet import SECRET, Fleet
+from preload import compile_into
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -12,10 +12,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 @pytest.fixture(scope="session")
 def faults(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     """The FOLDER of faulty_disk.c."""
-    folder = tmp_path_factory.mktemp("faults")
-    subprocess.run([shutil.which("clang-19") or "cc", "-shared", "-fPIC", f'-DFOLDER="{folder}"',
-                    HERE / "faulty_disk.c", "-o", folder / "faulty_disk.so"], check=True)
-    return folder
+    return compile_into(tmp_path_factory.mktemp("faults"), HERE / "faulty_disk.c")
 
 
 @pytest.fixture

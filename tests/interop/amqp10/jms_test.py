@@ -10,6 +10,7 @@ from amqp10_peer import Peer, composite, encode, frame, section
 from jms_peer import SOLE_CONNECTION, jms_message, leave, refusal, subscribe, symbols, take
 from pika import BasicProperties
 from proton import Described, Message, symbol, ulong
+from queue_helpers import ready
 from warren_cluster import Cluster, wait_until
 
 RED = "colour = 'red'"
@@ -36,10 +37,6 @@ def commit(client, send):
     txn_id = control.publish(section(0x77, composite("declare"))).txn_id
     send(composite("transactional_state", txn_id=txn_id))
     return control.publish(section(0x77, composite("discharge", txn_id=txn_id))).kind
-
-
-def ready(channel, queue):
-    return channel.queue_declare(queue, passive=True).method.message_count
 
 
 def queue_names(api):

@@ -8,6 +8,7 @@ import pytest
 import timing
 from amqp10_peer import RECEIVER, SENDER, composite, encode, frame, section
 from proton import Message, symbol, timestamp
+from queue_helpers import ready
 from warren_cluster import wait_until
 
 LARGE = random.Random(1).randbytes(2_500_000)
@@ -15,10 +16,6 @@ LARGE = random.Random(1).randbytes(2_500_000)
 
 def data(body):
     return section(0x75, body)
-
-
-def ready(channel, queue):
-    return channel.queue_declare(queue, passive=True).method.message_count
 
 
 def error_of(link):

@@ -21,6 +21,7 @@ import pika
 import pytest
 from management import Management
 from port_blocks import module_ports
+from queue_helpers import drain
 from warren_cluster import CTL, HTTP_OFFSET, Cluster, wait_until
 
 SOURCE_PORT, TARGET_PORT, METRICS_PORT = (module_ports() + step for step in (0, 4, 6))
@@ -53,10 +54,6 @@ def publish(channel: Any, queue: str, body: bytes, **properties: Any) -> None:
 def dies_into(queue: str, ttl_ms: int) -> dict[str, Any]:
     return {"x-message-ttl": ttl_ms, "x-dead-letter-exchange": "",
             "x-dead-letter-routing-key": queue}
-
-
-def drain(channel: Any, queue: str) -> list[bytes]:
-    return list(iter(lambda: channel.basic_get(queue, auto_ack=True)[2], None))
 
 
 def browse(api: Management, queue: str) -> list[tuple[int, str]]:

@@ -20,6 +20,7 @@ from management import Management
 from one_node import Node
 from paho.mqtt.client import CallbackAPIVersion, Client
 from port_blocks import module_ports
+from queue_helpers import drain
 from warren_cluster import CTL, HTTP_OFFSET, Cluster, wait_until
 
 SOURCE_PORT, TARGET_PORT, CLUSTER_PORT = (module_ports() + step for step in (0, 4, 10))
@@ -40,10 +41,6 @@ def channel_at(port: int, vhost: str = "/", password: str = "guest") -> Iterator
         channel = to.channel()
         channel.confirm_delivery()
         yield channel
-
-
-def drain(channel: Any, queue: str) -> list[bytes]:
-    return list(iter(lambda: channel.basic_get(queue, auto_ack=True)[2], None))
 
 
 def ctl(port: int, *arguments: object, code: int = 0) -> str:

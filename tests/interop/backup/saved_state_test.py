@@ -14,6 +14,7 @@ import pytest
 from mqtt_cluster import MqttCluster
 from mqtt_peer import Peer, Will
 from port_blocks import module_ports
+from queue_helpers import drain
 from warren_cluster import CTL, wait_until
 
 SOURCE_PORT, TARGET_PORT = module_ports(), module_ports() + 3
@@ -52,10 +53,6 @@ def ctl(cluster: MqttCluster, *arguments: object) -> Any:
 
 def publish(channel: Any, queue: str, body: bytes, headers: dict[str, Any]) -> None:
     channel.basic_publish("", queue, body, pika.BasicProperties(headers=headers))
-
-
-def drain(channel: Any, queue: str) -> list[bytes]:
-    return list(iter(lambda: channel.basic_get(queue, auto_ack=True)[2], None))
 
 
 def queue_names(cluster: MqttCluster) -> str:

@@ -45,12 +45,6 @@ def _recovered_cluster(request: pytest.FixtureRequest) -> None:
 
 
 @pytest.fixture
-def name() -> str:
-    """A word that no other test uses."""
-    return uuid.uuid4().hex
-
-
-@pytest.fixture
 def peer(cluster: KafkaCluster) -> Iterator[Callable[..., KafkaPeer]]:
     """peer(node, **arguments of log_in) opens a connection. Without a user it skips SASL."""
     with contextlib.ExitStack() as stack:

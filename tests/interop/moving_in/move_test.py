@@ -2,7 +2,6 @@
 
 import dataclasses
 import os
-import re
 import signal
 import time
 import urllib.parse
@@ -12,6 +11,7 @@ from typing import Any
 import pika
 import pytest
 from house import TURN, Mover, Place, there_and_back
+from move_source_test import places as places
 from one_node import Node
 from port_blocks import module_ports
 from rabbitmq42 import RabbitMQ
@@ -25,15 +25,6 @@ Places = tuple[Place, Place]
 def node() -> Iterator[Node]:
     with Node(PORT) as one:
         yield one.wait()
-
-
-@pytest.fixture
-def places(rabbit: RabbitMQ, node: Node, request: pytest.FixtureRequest) -> Iterator[Places]:
-    """RabbitMQ's, which is made, and Warren's."""
-    vhost = re.sub(r"\W", "", request.node.name)[-24:]
-    old = Place(rabbit.port, rabbit.port + 10000, vhost).make()
-    yield old, Place(node.port, node.port + 1, vhost)
-    old.api.do("DELETE", f"vhosts/{vhost}")
 
 
 def move(source: Place, destination: Place) -> str:

@@ -6,21 +6,17 @@ import os
 import socket
 import threading
 import time
-import uuid
 
 import pika
 import pytest
 
 from bystander import Watch
+from queue_helpers import fresh
 
 SIZE = 100 << 20
 # Others' confirms and deliveries while a large body passes; much less on an idle machine.
 LONGEST_WAIT = float(os.environ.get("WARREN_TEST_LONGEST_WAIT", 1.0))
 PERSISTENT = pika.BasicProperties(delivery_mode=2, headers={"kind": "large"})
-
-
-def fresh(name):
-    return f"{name}-{uuid.uuid4().hex[:8]}"
 
 
 def random_body(size=SIZE):

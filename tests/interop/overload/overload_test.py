@@ -5,21 +5,17 @@ import os
 import resource
 import threading
 import time
-import uuid
 
 import pytest
 
 import wire
+from queue_helpers import fresh
 from warren_cluster import wait_until
 from bystander import Watch
 from wire import Wire
 
 DELIVER = b"\0\x3c\0\x3c"
 SECONDS = float(os.environ.get("WARREN_TEST_OVERLOAD_SECONDS", 10))
-
-
-def fresh(name):
-    return f"{name}-{uuid.uuid4().hex[:8]}"
 
 
 def declare(cluster, node, queue):

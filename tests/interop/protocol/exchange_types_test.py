@@ -1,19 +1,15 @@
 """x-consistent-hash, x-modulus-hash, x-random and x-local-random, from every node."""
 
 import collections
-import uuid
 
 import pika
 import pytest
 
+from queue_helpers import fresh
 from warren_cluster import wait_until
 
 NODES = (1, 2, 3)
 KEYS = [f"key.{n}" for n in range(600)]
-
-
-def fresh(name):
-    return f"{name}-{uuid.uuid4().hex[:8]}"
 
 
 def declare(channel, exchange, queues, arguments=None):

@@ -11,13 +11,6 @@ from warren_cluster import wait_until
 
 
 @pytest.fixture
-def channel(connect):
-    channel = connect(1).channel()
-    channel.confirm_delivery()
-    return channel
-
-
-@pytest.fixture
 def declare(channel):
     def make(**arguments):
         name = f"found-{uuid.uuid4().hex[:8]}"

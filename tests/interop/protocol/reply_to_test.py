@@ -3,18 +3,14 @@
 import itertools
 import threading
 import time
-import uuid
 
 import pika
 import pytest
 import timing
+from queue_helpers import fresh
 
 PAIRS = list(itertools.product((1, 2, 3), (1, 2, 3)))
 PSEUDO = "amq.rabbitmq.reply-to"
-
-
-def fresh(name):
-    return f"{name}-{uuid.uuid4().hex[:8]}"
 
 
 class Asker:
@@ -45,6 +41,17 @@ def take(channel, queue):
         return properties, body
 
 
+def first_request(connect, asking, answering):
+    """Returns the caller, the channel that received its request, and the request's properties."""
+    queue = fresh("rpc")
+    server = connect(answering).channel()
+    server.queue_declare(queue, exclusive=True)
+    asker = Asker(connect(asking))
+    asker.ask(queue, 0)
+    properties, _ = take(server, queue)
+    return asker, server, properties
+
+
 @pytest.mark.parametrize("asking,answering", PAIRS)
 def test_a_reply_finds_its_way(connect, asking, answering):
     queue = fresh("rpc")
@@ -65,12 +72,7 @@ def test_a_reply_finds_its_way(connect, asking, answering):
 
 @pytest.mark.parametrize("asking,answering", [(1, 1), (1, 2)])
 def test_many_replies_keep_their_order(connect, asking, answering):
-    queue = fresh("rpc")
-    server = connect(answering).channel()
-    server.queue_declare(queue, exclusive=True)
-    asker = Asker(connect(asking))
-    asker.ask(queue, 0)
-    properties, _ = take(server, queue)
+    asker, server, properties = first_request(connect, asking, answering)
     for number in range(2000):
         server.basic_publish("", properties.reply_to, b"x" * (number % 700),
                              pika.BasicProperties(correlation_id=str(number)))
@@ -81,12 +83,7 @@ def test_many_replies_keep_their_order(connect, asking, answering):
 
 @pytest.mark.parametrize("asking,answering", [(1, 1), (1, 2)])
 def test_a_large_reply_arrives_whole(connect, asking, answering):
-    queue = fresh("rpc")
-    server = connect(answering).channel()
-    server.queue_declare(queue, exclusive=True)
-    asker = Asker(connect(asking))
-    asker.ask(queue, 0)
-    properties, _ = take(server, queue)
+    asker, server, properties = first_request(connect, asking, answering)
     body = bytes(range(256)) * (5 << 12)
     server.basic_publish("", properties.reply_to, body)
     asker.wait(1)
@@ -96,12 +93,7 @@ def test_a_large_reply_arrives_whole(connect, asking, answering):
 @pytest.mark.parametrize("count,size", [(300, 100_000), (6, 5_000_000)])
 @pytest.mark.parametrize("asking,answering", [(1, 1), (1, 2)])
 def test_a_burst_of_replies_waits_for_a_caller_that_pauses(connect, asking, answering, count, size):
-    queue = fresh("rpc")
-    server = connect(answering).channel()
-    server.queue_declare(queue, exclusive=True)
-    asker = Asker(connect(asking))
-    asker.ask(queue, 0)
-    properties, _ = take(server, queue)
+    asker, server, properties = first_request(connect, asking, answering)
 
     def answer():
         for number in range(count):
@@ -118,12 +110,7 @@ def test_a_burst_of_replies_waits_for_a_caller_that_pauses(connect, asking, answ
 
 @pytest.mark.parametrize("asking,answering", [(1, 1), (1, 2)])
 def test_who_is_gone_gets_nothing_and_the_reply_comes_back(connect, asking, answering):
-    queue = fresh("rpc")
-    server = connect(answering).channel()
-    server.queue_declare(queue, exclusive=True)
-    asker = Asker(connect(asking))
-    asker.ask(queue, 0)
-    properties, _ = take(server, queue)
+    asker, server, properties = first_request(connect, asking, answering)
     asker.connection.close()
     server.confirm_delivery()
     server.basic_publish("", properties.reply_to, "to nobody")

@@ -4,18 +4,14 @@ import collections
 import random
 import threading
 import time
-import uuid
 
 import pika
 import pytest
 
+from queue_helpers import fresh
 from warren_cluster import wait_until
 
 PERSISTENT = pika.BasicProperties(delivery_mode=2)
-
-
-def fresh(name):
-    return f"{name}-{uuid.uuid4().hex[:8]}"
 
 
 def declare(channel, group):

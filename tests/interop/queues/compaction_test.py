@@ -8,6 +8,7 @@ import uuid
 import pika
 import pytest
 
+from streams import kept
 from warren_cluster import wait_until
 
 
@@ -23,10 +24,6 @@ def publish(channel, stream, key, body, **properties):
     headers = {} if key is None else {"sku": key}
     headers |= properties.pop("headers", {})
     channel.basic_publish("", stream, body, pika.BasicProperties(headers=headers, **properties))
-
-
-def kept(channel, stream):
-    return channel.queue_declare(stream, passive=True).method.message_count
 
 
 def begin(connection, stream, offset="first", prefetch=100):
@@ -63,13 +60,6 @@ def begins_with(connection, stream, offset):
     seen = begin(connection, stream)
     wait_until(lambda: connection.process_data_events(0.05) or seen, interval=0, what="a message")
     return seen[0][0] == offset
-
-
-@pytest.fixture
-def channel(connect):
-    channel = connect(1).channel()
-    channel.confirm_delivery()
-    return channel
 
 
 def test_the_newest_of_each_key_stays_with_all_that_have_none(channel, connect):

@@ -7,6 +7,7 @@ import uuid
 import pika
 import pytest
 
+from queue_helpers import ready
 from warren_cluster import wait_until
 
 DURABLE = {"durable": True}
@@ -16,13 +17,6 @@ every_kind = pytest.mark.parametrize("kind", KINDS)
 
 def name(what):
     return f"{what}-{uuid.uuid4().hex[:8]}"
-
-
-@pytest.fixture
-def channel(connect):
-    channel = connect(1).channel()
-    channel.confirm_delivery()
-    return channel
 
 
 def declare(channel, kind, queue=None, **arguments):
@@ -35,10 +29,6 @@ def declare(channel, kind, queue=None, **arguments):
 def publish(channel, queue, *bodies, **properties):
     for body in bodies:
         channel.basic_publish("", queue, body, pika.BasicProperties(delivery_mode=2, **properties))
-
-
-def ready(channel, queue):
-    return channel.queue_declare(queue, passive=True).method.message_count
 
 
 def get(channel, queue, timeout=20):

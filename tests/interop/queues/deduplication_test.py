@@ -6,6 +6,7 @@ import uuid
 import pika
 import pytest
 import timing
+from queue_helpers import ready
 from warren_cluster import wait_until
 
 DURABLE = {"durable": True}
@@ -23,17 +24,6 @@ def make_queue(channel, kind=DURABLE, **arguments):
 def publish(channel, queue, key, body="x", header="x-deduplication-header"):
     channel.basic_publish("", queue, body,
                           pika.BasicProperties(delivery_mode=2, headers={header: key}))
-
-
-def ready(channel, queue):
-    return channel.queue_declare(queue, passive=True).method.message_count
-
-
-@pytest.fixture
-def channel(connect):
-    channel = connect(1).channel()
-    channel.confirm_delivery()
-    return channel
 
 
 @every_kind

@@ -1,48 +1,22 @@
 """Delays by level: RocketMQ's, by number or by name, and those that a policy gives an exchange."""
 
+import functools
 import json
 import subprocess
 import time
-import uuid
 
 import pika
 import pytest
 import timing
+from queue_helpers import fresh, ready, timed_arrivals
 from warren_cluster import CTL, HTTP_OFFSET, wait_until
-
-
-def fresh(name):
-    return f"{name}-{uuid.uuid4().hex[:8]}"
 
 
 def level(value, **headers):
     return pika.BasicProperties(delivery_mode=2, headers={"x-delay-level": value, **headers})
 
 
-def ready(channel, queue):
-    return channel.queue_declare(queue, passive=True).method.message_count
-
-
-def arrivals(channel, queue, count, timeout=60):
-    """What comes, as (body, when, x-delay-level)."""
-    seen = []
-
-    def on_message(_, method, properties, body):
-        channel.basic_ack(method.delivery_tag)
-        seen.append((body, time.monotonic(), (properties.headers or {}).get("x-delay-level")))
-
-    tag = channel.basic_consume(queue, on_message)
-    wait_until(lambda: channel.connection.process_data_events(0.01) or len(seen) >= count,
-               timeout, what=f"{count} messages")
-    channel.basic_cancel(tag)
-    return seen
-
-
-@pytest.fixture
-def channel(connect):
-    channel = connect(1).channel()
-    channel.confirm_delivery()
-    return channel
+arrivals = functools.partial(timed_arrivals, header="x-delay-level")
 
 
 @pytest.fixture

@@ -1,12 +1,13 @@
 """Delayed messages through real clients: by header to any queue, through an exchange of type
 x-delayed-message, in a transaction, large, and across a leader's death."""
 
+import functools
 import time
-import uuid
 
 import pika
 import pytest
 import timing
+from queue_helpers import fresh, ready, timed_arrivals
 from warren_cluster import wait_until
 
 DURABLE = {"durable": True}
@@ -14,38 +15,11 @@ KINDS = [pytest.param(DURABLE, id="replicated"), pytest.param({"exclusive": True
 every_kind = pytest.mark.parametrize("kind", KINDS)
 
 
-@pytest.fixture
-def channel(connect):
-    channel = connect(1).channel()
-    channel.confirm_delivery()
-    return channel
-
-
-def fresh(name):
-    return f"{name}-{uuid.uuid4().hex[:8]}"
-
-
 def delayed(milliseconds, **properties):
     return pika.BasicProperties(delivery_mode=2, headers={"x-delay": milliseconds}, **properties)
 
 
-def ready(channel, queue):
-    return channel.queue_declare(queue, passive=True).method.message_count
-
-
-def arrivals(channel, queue, count, timeout=60):
-    """What comes, as (body, when, x-delay)."""
-    seen = []
-
-    def on_message(_, method, properties, body):
-        channel.basic_ack(method.delivery_tag)
-        seen.append((body, time.monotonic(), (properties.headers or {}).get("x-delay")))
-
-    tag = channel.basic_consume(queue, on_message)
-    wait_until(lambda: channel.connection.process_data_events(0.01) or len(seen) >= count,
-               timeout, what=f"{count} messages")
-    channel.basic_cancel(tag)
-    return seen
+arrivals = functools.partial(timed_arrivals, header="x-delay")
 
 
 @pytest.mark.timing

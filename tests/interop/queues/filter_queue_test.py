@@ -6,6 +6,7 @@ import uuid
 import pika
 import pytest
 import timing
+from queue_helpers import ready
 from warren_cluster import wait_until
 
 COLOURS = ("red", "green", "blue")
@@ -25,10 +26,6 @@ def publish(channel, queue, numbers):
     for i in numbers:
         channel.basic_publish("", queue, str(i), pika.BasicProperties(
             headers={"colour": COLOURS[i % 3]}, delivery_mode=2))
-
-
-def ready(channel, queue):
-    return channel.queue_declare(queue, passive=True).method.message_count
 
 
 class Worker:

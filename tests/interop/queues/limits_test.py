@@ -8,6 +8,7 @@ import uuid
 import pika
 import pytest
 import timing
+from queue_helpers import ready
 from warren_cluster import wait_until
 
 DURABLE = {"durable": True}
@@ -31,10 +32,6 @@ def declare(connect):
 def publish(channel, queue, *bodies, **properties):
     for body in bodies:
         channel.basic_publish("", queue, body, pika.BasicProperties(delivery_mode=2, **properties))
-
-
-def ready(channel, queue):
-    return channel.queue_declare(queue, passive=True).method.message_count
 
 
 @contextlib.contextmanager

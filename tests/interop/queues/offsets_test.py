@@ -3,9 +3,8 @@
 import time
 import uuid
 
-import pytest
-
 from management import Management
+from streams import declare as declare
 from warren_cluster import HTTP_OFFSET, wait_until
 
 
@@ -33,18 +32,6 @@ class Reader:
 
     def leave(self):
         self.channel.connection.close()
-
-
-@pytest.fixture
-def declare(connect):
-    def make(node=1, **arguments):
-        channel = connect(node).channel()
-        channel.confirm_delivery()
-        stream = f"offsets-{uuid.uuid4().hex[:8]}"
-        given = {f"x-{name.replace('_', '-')}": value for name, value in arguments.items()}
-        channel.queue_declare(stream, durable=True, arguments={"x-queue-type": "stream"} | given)
-        return channel, stream
-    return make
 
 
 def publish(channel, stream, count):

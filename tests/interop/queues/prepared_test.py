@@ -1,27 +1,15 @@
 """Prepared publishes through real clients: nobody sees them before their commit, nor after a
 rollback; who has not decided is asked; and a leader's death forgets nothing."""
 
-import uuid
-
 import pika
 import pytest
 
+from queue_helpers import fresh, ready
 from warren_cluster import wait_until
 
 DURABLE = {"durable": True}
 KINDS = [pytest.param(DURABLE, id="replicated"), pytest.param({"exclusive": True}, id="exclusive")]
 every_kind = pytest.mark.parametrize("kind", KINDS)
-
-
-@pytest.fixture
-def channel(connect):
-    channel = connect(1).channel()
-    channel.confirm_delivery()
-    return channel
-
-
-def fresh(name):
-    return f"{name}-{uuid.uuid4().hex[:8]}"
 
 
 def declare(channel, kind=DURABLE, name="prepared"):
@@ -38,10 +26,6 @@ def properties(reply_to=None, **headers):
 def decide(channel, queue, exchange="", **headers):
     """x-commit-id or x-rollback-id; nothing of the message itself is needed."""
     channel.basic_publish(exchange, queue, b"", properties(**headers))
-
-
-def ready(channel, queue):
-    return channel.queue_declare(queue, passive=True).method.message_count
 
 
 def get(channel, queue, timeout=20):

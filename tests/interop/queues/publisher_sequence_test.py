@@ -6,6 +6,7 @@ import uuid
 
 import pika
 import pytest
+from queue_helpers import ready
 
 DURABLE = {"durable": True}
 STREAM = {"durable": True, "arguments": {"x-queue-type": "stream"}}
@@ -26,20 +27,9 @@ def publish(channel, queue, number, publisher="shop", exchange=""):
                           pika.BasicProperties(delivery_mode=2, headers=headers))
 
 
-def ready(channel, queue):
-    return channel.queue_declare(queue, passive=True).method.message_count
-
-
 def standing(cluster, node, queue):
     rows = cluster.http(node, f"/api/queues/%2F/{queue}/publishers")
     return {row["publisher"]: row["sequence"] for row in rows}
-
-
-@pytest.fixture
-def channel(connect):
-    channel = connect(1).channel()
-    channel.confirm_delivery()
-    return channel
 
 
 @pytest.mark.parametrize("kind", KINDS)

@@ -1,7 +1,6 @@
 """One three-node cluster for the STOMP tests."""
 
 import contextlib
-import uuid
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -14,12 +13,6 @@ def cluster() -> Iterator[MqttCluster]:
     with MqttCluster(nodes=3) as cluster:
         cluster.wait_for_leaders(1)
         yield cluster
-
-
-@pytest.fixture
-def name() -> str:
-    """A word that no other test uses. As a destination, it is a durable queue."""
-    return uuid.uuid4().hex
 
 
 @pytest.fixture

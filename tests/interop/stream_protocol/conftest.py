@@ -1,7 +1,6 @@
 """One three-node cluster with all protocols for the tests of the stream protocol."""
 
 import contextlib
-import uuid
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -22,12 +21,6 @@ def cluster() -> Iterator[StreamCluster]:
 def _recovered_cluster(cluster: StreamCluster) -> None:
     """An earlier test may have killed a node."""
     cluster.wait_for_preferred_leaders()
-
-
-@pytest.fixture
-def name() -> str:
-    """A word that no other test uses."""
-    return uuid.uuid4().hex
 
 
 @pytest.fixture

@@ -4,18 +4,14 @@ publisher and the consumer on every pair of nodes."""
 import itertools
 import multiprocessing
 import time
-import uuid
 
 import pika
 import pytest
+from queue_helpers import fresh
 from warren_cluster import wait_until
 
 PAIRS = list(itertools.product((1, 2, 3), (1, 2, 3)))
 every_pair = pytest.mark.parametrize("publisher,consumer", PAIRS)
-
-
-def fresh(name):
-    return f"{name}-{uuid.uuid4().hex[:8]}"
 
 
 def drain(channel, queue, count, auto_ack=True, timeout=60):
