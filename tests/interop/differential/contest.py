@@ -75,8 +75,18 @@ class Contest:
         return play(scenario, self.ports(), len(theirs.transcript.splitlines()) + more)
 
     def play_all(self):
-        self.theirs = play_scenarios(self.scenarios, self.play_theirs)
-        self.ours = play_scenarios(self.scenarios, self.play_ours)
+        """Warren follows RabbitMQ through the scenarios, so that their waits overlap."""
+        with concurrent.futures.ThreadPoolExecutor(AT_A_TIME) as pool:
+            theirs = {one.name: pool.submit(self.play_theirs, one) for one in self.scenarios}
+
+            def follow(scenario):
+                self.theirs[scenario.name] = theirs[scenario.name].result()
+                return self.play_ours(scenario)
+
+            try:
+                self.ours = play_scenarios(self.scenarios, follow)
+            finally:
+                pool.shutdown(cancel_futures=True)
 
     def transcripts(self, name):
         return self.theirs[name].transcript, self.ours[name].transcript
