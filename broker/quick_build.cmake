@@ -1,11 +1,12 @@
 # WARREN_QUICK_BUILD: how much each source is optimised. Two thirds of a full build go into the
-# optimiser, mostly for code that no message passes through. The packages and the image optimise all.
+# optimiser, mostly for code that no message passes through. The packages and the image optimise
+# all.
 
-# Commands, HTTP requests, logins and the start of a node. These are patterns for paths in broker.
+# Commands, listings, logins and the start of a node. These are patterns for paths in broker.
 set(unoptimised_sources auth_backends/ config/ ctl/ failover_test/ migration/ protocols/http/
-  net/http_ net/websocket/upgrade)
+  protocols/prometheus/ node/ inspect/node/ net/http_ net/websocket/upgrade)
 # Work for each object or each second, which must stay cheap with 100,000 queues.
-set(light_sources auth/ json/ history/ inspect/ jobs/ node/ tls/ federation/ protocols/prometheus/
+set(light_sources auth/ json/ history/ inspect/ jobs/ tls/ federation/
   catalog_group/ "catalog/(.+/|arguments|catalog|changes|placement|queue_placer)"
   "cluster/(membership|placement|repair|upgrade)/" stream_client/
   "protocols/kafka/(groups|coordinator|monitoring|handlers/groups|handlers/topics)/")
@@ -13,8 +14,8 @@ set(light_sources auth/ json/ history/ inspect/ jobs/ node/ tls/ federation/ pro
 if(WARREN_QUICK_BUILD)
   add_compile_options(-g0)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    # The message paths owe their speed to inlining by the profile, which -O1 has too.
-    add_compile_options(-O1)
+    add_compile_options(-O1)  # for the light sources and the tests
+    set(message_path_options -O2)  # with -O1, a message takes 8% more CPU time
     set(unoptimised_options -O0 -fno-profile-use)
     set(light_options -fno-profile-use -mllvm=-fast-isel -mllvm=-inline-threshold=25
       -mllvm=-inlinehint-threshold=25)
@@ -43,8 +44,8 @@ function(warren_link_optimised_first program)
     set(objects amqp091 service cluster peers queue_group raft_group net runtime queue routing
       amqp_codec storage raft session log records catalog selector base metrics amqp10_codec amqp10
       mqtt_codec mqtt_state mqtt_session mqtt stomp_codec stomp stream_protocol_codec
-      stream_protocol kafka_codec kafka amqp_client shovel node inspect history prometheus tls
-      catalog_group federation kafka_groups)
+      stream_protocol kafka_codec kafka amqp_client shovel inspect history tls catalog_group
+      federation kafka_groups)
   endif()
   list(TRANSFORM objects REPLACE .+ "$<TARGET_OBJECTS:\\0>")
   target_sources(${program} PRIVATE "$<FILTER:${objects},EXCLUDE,(light|unoptimised)[.]cpp[.]o$>"

@@ -1,5 +1,5 @@
-# The suites that only the shards of `tests/run full` have, by shard. Each shard should take about an
-# hour on two cores, with its build.
+# The suites that only the shards of `tests/run full` have, by shard. Each shard should take about
+# an hour on two cores, with its build.
 
 # Registers each file or folder as a pytest suite, named after its path.
 function(warren_long_forms shard)
@@ -38,8 +38,10 @@ foreach(seconds 1 60 180)
 endforeach()
 
 warren_long_forms(members cluster/federation_sites)
-warren_test(random_faults_long SCRIPT cluster/members/random_faults.py --seed 2 --runs 10 SHARDS members)
-warren_test(random_faults_tls SCRIPT cluster/members/random_faults.py ENV WARREN_TEST_TLS=1 SHARDS members)
+warren_test(random_faults_long SCRIPT cluster/members/random_faults.py --seed 2 --runs 10
+  SHARDS members)
+warren_test(random_faults_tls SCRIPT cluster/members/random_faults.py ENV WARREN_TEST_TLS=1
+  SHARDS members)
 warren_test(slow_names_long SCRIPT cluster/members/slow_names.py --delay 8 SHARDS members)
 warren_test(sick_node_long PYTEST cluster/sick_node --repetitions 500 SHARDS members)
 
@@ -52,8 +54,8 @@ warren_test(away_long SCRIPT cluster/away.py --groups 8 --mib 1200 SHARDS disks)
 warren_long_forms(overload interop/overload/overload_test.py interop/overload/large_message_test.py
   interop/overload/many_queues_test.py interop/overload/memory_long.py interop/tls/cost_long.py
   interop/kafka/kafka_slow_consumers_long.py)
-warren_test(memory_budget_long PYTEST interop/overload/memory_budget_test.py ENV WARREN_TEST_SCALE=10
-  SHARDS overload)
+warren_test(memory_budget_long PYTEST interop/overload/memory_budget_test.py
+  ENV WARREN_TEST_SCALE=10 SHARDS overload)
 
 warren_long_forms(scale interop/kafka/many_topics_long.py interop/kafka/compaction_long.py
   interop/mqtt/mqtt_management_long.py web/scale_long.py)
@@ -63,11 +65,13 @@ warren_test(screenshots SCRIPT web/screenshots.py ${CMAKE_BINARY_DIR}/screenshot
 
 warren_long_forms(streams interop/stream_protocol/leader_kills_long.py
   interop/stream_protocol/consumer_faults_long.py interop/kafka/leader_kills_long.py
-  interop/kafka/group_faults_long.py interop/kafka/applications_long.py interop/kafka/java_tools_long.py)
+  interop/kafka/group_faults_long.py interop/kafka/applications_long.py
+  interop/kafka/java_tools_long.py)
 
 warren_long_forms(non-root manual/non_root_long.py)
 
-# The README's Compose command compiles this image. The next shard copies the host's programs into it.
+# The README's Compose command compiles this image. The next shard copies the host's programs into
+# it.
 warren_test(image PYTEST cluster/containers/compose_test.py cluster/containers/image_test.py
   cluster/containers/replacement_test.py ENV WARREN_TEST_IMAGE=source SHARDS image)
 

@@ -1,5 +1,5 @@
-# warren_test, which registers every test and assigns it to shards. Each name in shards.txt is a ctest
-# label, and has a target for-NAME that builds what its tests need.
+# warren_test, which registers every test and assigns it to shards. Each name in shards.txt is a
+# ctest label, and has a target for-NAME that builds what its tests need.
 set(WARREN_VENV ${CMAKE_SOURCE_DIR}/build/venv CACHE PATH "Python environment with the clients")
 set(python ${WARREN_VENV}/bin/python)
 
@@ -16,8 +16,8 @@ foreach(row IN LISTS rows)
   endif()
 endforeach()
 
-# warren_test(NAME PYTEST|SCRIPT|COMMAND ARGUMENT... [OPTION...]). Python's paths are relative to the
-# current folder.
+# warren_test(NAME PYTEST|SCRIPT|COMMAND ARGUMENT... [OPTION...]). Python's paths are relative to
+# the current folder.
 #
 #   SHARDS NAME...   by default `suites`, or `upgrades` with RELEASED
 #   RELEASED         it needs the server of the last release
@@ -25,8 +25,9 @@ endforeach()
 #   FOUR_REACTORS    instead of two, for suites that assert no rate and no short latency
 #   ENV, PROPERTIES  further variables, and properties for ctest
 #
-# A test of CI also gets the label in the variable `layer`. Its pytest cases with the marker `slow` run
-# in the shard `variants` instead, and those with the marker `timing` also run in a timing shard.
+# A test of CI also gets the label in the variable `layer`. Its pytest cases with the marker `slow`
+# run in the shard `variants` instead, and those with the marker `timing` also run in a timing
+# shard.
 function(warren_test name)
   cmake_parse_arguments(PARSE_ARGV 1 ARG "RELEASED;TIMED;FOUR_REACTORS" ""
     "PYTEST;SCRIPT;COMMAND;SHARDS;ENV;PROPERTIES")
