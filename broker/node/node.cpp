@@ -318,7 +318,7 @@ void Node::start_service() {
 Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
   std::vector<runtime::Reactor*> reactors;
   for (const std::shared_ptr<service::ReactorContext>& context : contexts_->all())
-    reactors.push_back(&context->reactor());
+    reactors.push_back(&context->io_reactor());
   const auto limiter = make_client_limiter(settings_.max_connections, runtime::descriptor_limit());
   const amqp091::Settings amqp = front_end_settings(settings_);
   const auto login_budgets = make_login_budgets(*contexts_);

@@ -28,6 +28,12 @@ ReactorContext::ReactorContext(const Ports& ports, std::shared_ptr<Common> commo
   groups_ = pulling_groups_.get();
 }
 
+runtime::Reactor& ReactorContext::io_reactor() const {
+  auto* real = dynamic_cast<runtime::Reactor*>(&reactor());
+  CHECK(real != nullptr, "a simulated reactor has no sockets");
+  return *real;
+}
+
 Log& ReactorContext::log() const {
   CHECK(ports_.log != nullptr);
   return *ports_.log;
@@ -80,7 +86,7 @@ std::vector<Client*> ReactorContext::clients() const {
 }
 
 void ReactorContext::add(Client& client) {
-  reactor().assert_here();
+  if (const auto* real = dynamic_cast<runtime::Reactor*>(&reactor())) real->assert_here();
   traffic_->set_time(reactor().wall_ms());
   if (clients_.empty()) ticker_.start_every(settings().tick, [this] { tick(); });
   clients_[client.key()] = {&client};

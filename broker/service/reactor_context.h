@@ -39,7 +39,7 @@ class ReactorContext {
  public:
   // These must outlive all registered clients.
   struct Ports {
-    runtime::Reactor& reactor;
+    runtime::Scheduler& reactor;
     Groups& groups;
     Definitions& definitions;
     Log* log = nullptr;  // may be null only if no client reads a stream
@@ -63,7 +63,9 @@ class ReactorContext {
 
   ReactorContext(const Ports& ports, std::shared_ptr<Common> common);
 
-  runtime::Reactor& reactor() const { return ports_.reactor; }
+  runtime::Scheduler& reactor() const { return ports_.reactor; }
+  // The same reactor, for sockets and coroutines. REQUIRES: it is not simulated.
+  runtime::Reactor& io_reactor() const;
   Groups& groups() const { return *groups_; }
   // Has the positions of stream consumers. Null without Ports::log.
   const PullingGroups* pulling_groups() const { return pulling_groups_.get(); }

@@ -65,7 +65,7 @@ void SystemExchanges::start(service::ReactorContext& context,
   if (settings_.log_exchange) tap_log();
   context.reactor().post([this] {
     constexpr Milliseconds report_period{10'000}, declare_period{250};
-    runtime::Reactor& reactor = context_->reactor();
+    runtime::Scheduler& reactor = context_->reactor();
     report_timer_.emplace(reactor).start_every(report_period, [this] { report_drops(); });
     if (enabled_.empty()) return;
     declare_timer_.emplace(reactor).start_every(declare_period, [this] { declare_missing(); });

@@ -56,7 +56,7 @@ std::expected<std::unique_ptr<ServiceClient>, Response> ServiceClient::open(
 ServiceClient::ServiceClient(const std::shared_ptr<service::ReactorContext>& service,
                              std::uint64_t key)
     : client_(service, key, fmt::format("localhost#{} -> ", key), *this),
-      wakeup_(service->reactor().io()) {}
+      wakeup_(service->io_reactor().io()) {}
 
 ServiceClient::~ServiceClient() {
   release([] {});

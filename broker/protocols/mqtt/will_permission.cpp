@@ -30,7 +30,7 @@ std::optional<bool> WillPermission::is_granted() {
 void WillPermission::check() {
   service::Login& login = context_.client.login();
   if (login.has_expired()) return decide({});
-  runtime::Reactor& reactor = context_.client.context().reactor();
+  runtime::Scheduler& reactor = context_.client.context().reactor();
   if (const std::optional<Error> ended = login.check_validity(reactor.now()))
     return decide(fail(ReplyCode::access_refused, ended->text));
   if (const auto allowed = login.attempt([this] { return context_.check_publish(routing_key_); }))

@@ -39,7 +39,7 @@ Connection::Connection(const std::shared_ptr<service::ReactorContext>& context, 
     : slot_(std::move(slot)),
       client_(context, key, stream.info().name(key), *this, service::Client::Kind::connection),
       input_budget_{16 * max_line_bytes, 16 * max_line_bytes},
-      stream_(std::move(stream), context->reactor(), input_budget_,
+      stream_(std::move(stream), context->io_reactor(), input_budget_,
               context->settings().stall_timeout) {
   stream_.input().set_max_frame_bytes(max_line_bytes);
 }

@@ -30,7 +30,7 @@ boost::asio::awaitable<void> drop_restore_upload(std::shared_ptr<service::Reacto
 void drop_upload_when_idle(Context& context, GroupId group, queue::UploadId upload) {
   const auto serving = context.service();
   const auto timer =
-      std::make_shared<boost::asio::steady_timer>(serving->reactor().io(), upload_idle_limit);
+      std::make_shared<boost::asio::steady_timer>(serving->io_reactor().io(), upload_idle_limit);
   timer->async_wait([timer, group, upload,
                      requests = ++context.state->restore_uploads[upload.value],
                      weak_state = std::weak_ptr(context.state),
@@ -41,7 +41,7 @@ void drop_upload_when_idle(Context& context, GroupId group, queue::UploadId uplo
     const auto known = state->restore_uploads.find(upload.value);
     if (known == state->restore_uploads.end() || known->second != requests) return;
     state->restore_uploads.erase(known);
-    runtime::spawn(service->reactor(), "restore", drop_restore_upload(service, group, upload));
+    runtime::spawn(service->io_reactor(), "restore", drop_restore_upload(service, group, upload));
   });
 }
 

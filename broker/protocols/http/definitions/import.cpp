@@ -265,8 +265,8 @@ awaitable<Response> run_import(Context& context, Request requester, File file) {
   const auto service = context.service();
   if (!service || !context.catalog())
     co_return refusal({ReplyCode::internal_error, "this node is still starting"});
-  const auto import =
-      std::make_shared<Import>(context, service->reactor(), std::move(requester), std::move(file));
+  const auto import = std::make_shared<Import>(context, service->io_reactor(), std::move(requester),
+                                               std::move(file));
   co_return co_await import->run();
 }
 

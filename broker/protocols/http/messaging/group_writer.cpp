@@ -16,7 +16,7 @@ constexpr Milliseconds commit_timeout{15000};  // several elections
 GroupWriter::GroupWriter(std::shared_ptr<service::ReactorContext> service)
     : service_(std::move(service)),
       key_(service_->groups().open(this)),
-      wakeup_(service_->reactor().io()) {}
+      wakeup_(service_->io_reactor().io()) {}
 
 GroupWriter::~GroupWriter() {
   if (!service_->is_stopped()) close();

@@ -47,7 +47,7 @@ std::optional<Response> refuse_session_queries(const service::ReactorContext* se
 class SessionScan : public std::enable_shared_from_this<SessionScan> {
  public:
   SessionScan(service::ReactorContext& service, Reservation* memory)
-      : groups_(service.groups()), memory_(memory), wakeup_(service.reactor().io()) {}
+      : groups_(service.groups()), memory_(memory), wakeup_(service.io_reactor().io()) {}
 
   awaitable<void> run(std::uint32_t groups, mqtt::MqttSessionSearch search, Milliseconds limit) {
     unfinished_ = groups;

@@ -33,7 +33,7 @@ struct OutputOwner final : net::BufferedStream::Owner {
   OutputOwner(const std::shared_ptr<service::ReactorContext>& context, const Settings& settings,
               net::Stream socket)
       : connection(context, "test", "guest"),
-        stream(std::move(socket), context->reactor(), budget, settings.stall_timeout),
+        stream(std::move(socket), context->io_reactor(), budget, settings.stall_timeout),
         output(settings, stream, connection.client),
         timer(context->reactor()) {
     timer.start_every(Milliseconds{1}, [this] { go_on(); });
