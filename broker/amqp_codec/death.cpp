@@ -93,11 +93,18 @@ DeadProperties within_bounds(BasicProperties properties, const Death& death) {
   headers = FieldTable{{std::string(deaths_header), deaths}};
   set_death_headers(headers, "x-first-death-", death);
   set_death_headers(headers, "x-last-death-", death);
-  for (raw = encode_properties(properties); !fits_header_frame(raw);
+  for (raw = encode_properties(properties); !fits_header_frame(raw) && deaths.values.size() > 1;
        raw = encode_properties(properties)) {
     deaths.values.resize((deaths.values.size() + 1) / 2);
     headers.set(deaths_header, deaths);
   }
+  if (fits_header_frame(raw)) return {std::move(properties), std::move(raw)};
+  // The newest death continues one from another broker, whose further fields can have any size.
+  FieldTable newest = first_of_its_kind(death, properties);
+  newest.set("count", deaths.values.front().get_if<FieldTable>()->as_integer("count").value_or(1));
+  deaths.values.front() = FieldValue(std::move(newest));
+  headers.set(deaths_header, deaths);
+  raw = encode_properties(properties);
   return {std::move(properties), std::move(raw)};
 }
 

@@ -162,6 +162,19 @@ TEST(Death, ACycleIsSeenWhateverThePublisherWrote) {
   EXPECT_TRUE(completes_cycle(headers, "r"));
 }
 
+TEST(Death, ASingleDeathThatIsTooLargeKeepsItsCount) {
+  FieldArray earlier;
+  earlier.values.emplace_back(FieldTable{{"queue", "q"},
+                                         {"reason", "expired"},
+                                         {"count", std::int64_t{4}},
+                                         {"filler", std::string(130'950, 'f')}});
+  const FieldTable headers = die(FieldTable{{"x-death", earlier}}, expired_in_q);
+  ASSERT_EQ(deaths(headers).size(), 1u);
+  EXPECT_EQ(deaths(headers)[0].as_integer("count"), 5);
+  EXPECT_FALSE(deaths(headers)[0].contains("filler"));
+  EXPECT_TRUE(completes_cycle(headers, "q"));
+}
+
 TEST(Death, PropertiesThatAreNoneAreReplaced) {
   const DeadProperties dead = with_death("\x20", expired_in_q, true, true);
   EXPECT_TRUE(completes_cycle(*dead.properties.headers, "q"));
