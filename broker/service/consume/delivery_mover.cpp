@@ -4,6 +4,18 @@
 
 namespace warren::service {
 
+namespace {
+
+// In a stored message, the headers that steer a publish are data. Those of a will were not checked.
+Message stored_message(const queue::Content& content) {
+  Message message = message_of(content, false);
+  message.properties.has_publisher = false;
+  message.properties.has_preparation = false;
+  return message;
+}
+
+}  // namespace
+
 DeliveryMover::DeliveryMover(Client& client, Channel& channel, const catalog::QueueInfo& target,
                              OnCommit on_commit)
     : client_(client), channel_(channel), on_commit_(std::move(on_commit)) {
@@ -29,7 +41,7 @@ void DeliveryMover::add(const OutgoingMessage& outgoing, std::string_view exchan
   batch_bytes_ += content.size();
   ++batch_messages_;
   if (outgoing.delivery.parts.empty())
-    batch_->keep(channel_.sender(), message_of(content, false), target_, nullptr);
+    batch_->keep(channel_.sender(), stored_message(content), target_, nullptr);
   else
     large_ = LargeMessage{queue::own_copy(content), {batch_->begin_upload(target_), target_}};
   channel_.settle_in(*batch_,
@@ -41,7 +53,7 @@ void DeliveryMover::add_body(const Bytes& bytes, bool last) {
   LargeMessage& message = large_.value();
   batch_bytes_ += bytes.size();
   if (!last) return channel_.sender().send_piece(message.upload, bytes);
-  batch_->keep(channel_.sender(), message_of(message.end, false), target_, &message.upload);
+  batch_->keep(channel_.sender(), stored_message(message.end), target_, &message.upload);
   large_.reset();
 }
 

@@ -90,6 +90,18 @@ def test_expiry_sends_a_delayed_will_and_deletes_the_queues(cluster, peer, name)
     assert not peer(name, 3, clean=False).connack.session_present
 
 
+@pytest.mark.parametrize("header", ["x-publisher-id", "x-publisher-sequence", "x-prepare-id",
+                                    "x-commit-id", "x-rollback-id", "x-delay"])
+def test_a_wills_properties_are_data_for_a_shared_subscription_at_qos_2(peer, name, header):
+    worker = peer(name, **PERSISTENT)
+    worker.subscribe(f"$share/workers/{name}", qos=2)
+    properties = [(header, "device")]
+    peer(will=Will(name, b"gone", 2, properties={"user_properties": properties})).socket.close()
+    will = worker.receive()
+    assert (will.payload, will.properties["user_properties"]) == (b"gone", properties)
+    peer(name)
+
+
 def test_a_full_queue_does_not_keep_a_will_from_other_queues(peer, channel, name):
     channel.queue_declare(name, durable=True,
                           arguments={"x-max-length": 1, "x-overflow": "reject-publish"})
