@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace warren::service {
 
@@ -39,30 +40,33 @@ GroupCommands settle_commands(const std::vector<Transaction::Settled>& settled,
 }
 
 // Commands keep their order only within a group. A queue that moved during the transaction is named
-// with several groups, so all its messages get one of them: any is redirected to the present one.
-// A body that was sent ahead must keep its group, which therefore wins.
-void name_one_group_per_queue(std::vector<Transaction::Published>& published) {
+// with several groups, so its messages get one of them: any is redirected to the present one.
+// A body that was sent ahead must keep its group, so the other messages get the group of the last
+// such body before them, or else of the first. Two such bodies differ only if a switch has held the
+// earlier one, and MovingGroups::commit() puts the commands for the former group first.
+void name_groups_in_order(std::vector<Transaction::Published>& published) {
   const auto differ = [](const Transaction::Published& one, const Transaction::Published& next) {
     return one.to.groups.size() != 1 || next.to.groups.size() != 1 ||
            one.to.groups.front().group != next.to.groups.front().group;
   };
   if (std::ranges::adjacent_find(published, differ) == published.end()) return;
   std::map<QueueId, GroupId> groups;
+  std::set<QueueId> with_upload;
   bool has_moved = false;
   for (const Transaction::Published& one : published)
     for (const Target& target : one.to.groups)
       for (const QueueId queue : target.queues) {
         GroupId& group = groups.try_emplace(queue, target.group).first->second;
         has_moved |= group != target.group;
-        if (one.command.upload) group = target.group;
+        if (one.command.upload && with_upload.insert(queue).second) group = target.group;
       }
   if (!has_moved) return;
-  for (Transaction::Published& one : published) {
-    if (one.command.upload) continue;
+  for (Transaction::Published& one : published)
     for (const Target& target : std::exchange(one.to.groups, {}))
-      for (const QueueId queue : target.queues)
+      for (const QueueId queue : target.queues) {
+        if (one.command.upload) groups[queue] = target.group;
         one.to.add(groups.at(queue), queue);
-  }
+      }
 }
 
 }  // namespace
@@ -102,7 +106,7 @@ bool Transaction::has_stale_settle() const {
 GroupCommands Transaction::take_work() {
   phase = Phase::deciding;
   GroupCommands commands = settle_commands(settled, {});
-  name_one_group_per_queue(published);
+  name_groups_in_order(published);
   for (Published& one : std::exchange(published, {}))
     for (const Target& target : one.to.groups) {
       one.command.queues = target.queues;
@@ -119,7 +123,7 @@ void Transaction::begin(std::uint64_t of_commit) {
 }
 
 GroupCommands Transaction::take_publishes(const queue::Origin& origin) {
-  name_one_group_per_queue(published);
+  name_groups_in_order(published);
   GroupCommands commands;
   for (Published& one : std::exchange(published, {})) {
     one.command.origin = origin;
