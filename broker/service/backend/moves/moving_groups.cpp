@@ -363,6 +363,10 @@ void MovingGroups::after_held(GroupId group, std::function<void()> then) {
 
 void MovingGroups::block(GroupId group, const queue::ClientCommand& command) {
   blocked_.emplace(key_of_command(command), group);
+  // A NamedTransaction drops its uploads with a key of its own, which must not overtake their
+  // parts.
+  if (const auto* part = std::get_if<queue::Part>(&command))
+    blocked_.emplace(queue::channel_of(part->upload), group);
   if (const auto* publish = std::get_if<queue::Publish>(&command))
     for (const QueueId queue : publish->queues)
       blocked_queues_.emplace(publish->origin.channel, queue);
