@@ -96,7 +96,7 @@ class Cluster {
   std::set<std::pair<QueueId, queue::DeadLetterNumber>> letters_given;
   // When a node last reported it as refusing, or as silent for most of the grace period.
   std::map<NodeId, BootTime> long_unheard_at;
-  std::uint64_t processes_started = 0;
+  std::uint64_t processes_started = 0, channels_opened = 0;
   std::map<NodeId, proto::ProbeReply> claimants;  // empty disks that ask for a member's name
   std::uint32_t groups;
   std::uint64_t stream_loss_per_mille = 1;  // while World::faulty
@@ -106,6 +106,8 @@ class Cluster {
   std::function<bool(const raft::Message&)> intercept;
   // If set, it sees each replica of a queue group after that has applied entries.
   std::function<void(const queue_group::QueueState&)> on_applied;
+  // If set, it sees each process after a turn of one of its reactors.
+  std::function<void(Process&)> after_turn;
   // Nodes that crash at a certain point although World::faulty is off.
   struct Victims {
     NodeId after_install;  // after about half of the snapshots that it installs

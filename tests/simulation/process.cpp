@@ -55,11 +55,17 @@ Process::Process(Cluster& cluster, NodeId node, Machine& machine)
       backend_(config(node), places(node), wire_, standing_, *this),
       guard_(DiskId(machine.member.disk), {backend_.lanes(), wire_, standing_, machine.history}) {
   machine.history.begin_run(cluster.processes_started);
+  using Context = service::ReactorContext;
+  // NOLINTNEXTLINE(modernize-make-shared): it cannot pass designated initializers
+  const std::shared_ptr<Context::Common> common(new Context::Common{
+      .settings = {}, .auth_chain = auth_chain_, .memory = memory_, .converter_thread = nullptr});
   for (std::size_t i = 0; i < reactors_.size(); ++i) {
     converters_.emplace_back(reactors_[i], reactors_[i], memory_);
     client_groups_.emplace_back(service::PullPorts{reactors_[i], backend_.groups(i),
                                                    backend_.definitions(i), backend_.log(i),
                                                    converters_.back(), *memory_});
+    contexts_.push_back(std::make_shared<Context>(
+        Context::Ports{reactors_[i], client_groups_.back(), backend_.definitions(i)}, common));
   }
   open();
   backend_.load([this](std::size_t lane) { return machine_.stores[lane].stored(); },

@@ -1,16 +1,18 @@
 // Process: one run of one node: the product's whole backend, over simulated reactors, disks and
-// network. The workload uses it as a protocol would, through Groups and Definitions.
+// network. Clients use it as a protocol would, through ReactorContext, Groups and Definitions.
 #pragma once
 
 #include <deque>
 #include <map>
 #include <memory>
 
+#include "broker/auth/chain.h"
 #include "broker/catalog/level_table.h"
 #include "broker/cluster/repair/rollback_guard.h"
 #include "broker/service/backend/backend.h"
 #include "broker/service/consume/pull/pulling_groups.h"
 #include "broker/service/log/converter.h"
+#include "broker/service/reactor_context.h"
 #include "tests/simulation/checkers/watcher.h"
 #include "tests/simulation/sim_history.h"
 #include "tests/simulation/sim_reactor.h"
@@ -56,6 +58,11 @@ class Process final : private cluster::LevelStore {
     return backend_.definitions(key % reactors_.size());
   }
   const catalog::Snapshot& catalog(std::uint64_t key = 0) { return *definitions(key).catalog(); }
+  const std::shared_ptr<service::ReactorContext>& context(std::uint64_t key) {
+    return contexts_[key % reactors_.size()];
+  }
+  // Each reactor gets this catalog in its next turn at the latest.
+  std::shared_ptr<const catalog::Snapshot> newest_catalog() const { return standing_.catalog(); }
 
   // The object is destroyed with the process, before its backend.
   void keep(std::shared_ptr<void> object) { kept_.push_back(std::move(object)); }
@@ -98,6 +105,8 @@ class Process final : private cluster::LevelStore {
   std::shared_ptr<service::MemoryBudget> memory_ = std::make_shared<service::MemoryBudget>();
   std::deque<service::Converter> converters_;
   std::deque<service::PullingGroups> client_groups_;
+  const auth::Chain auth_chain_{{}, {}};
+  std::vector<std::shared_ptr<service::ReactorContext>> contexts_;
   std::map<std::uint64_t, std::unique_ptr<Sink>> sinks_;  // the first is never closed
   std::vector<std::shared_ptr<void>> kept_;
 };

@@ -41,6 +41,7 @@ Profiles fault_profiles() {
         "late reactor",
         "snapshot installed",
         "crash after a snapshot was installed",
+        "publish waits for a routing lease",
         "upload abandoned",
         "node lost within an upload"}},
       {"broken_streams",
@@ -316,7 +317,10 @@ Profiles move_profiles() {
   stormy.calm = false;
   stormy.faults = mixed_faults();
   stormy.faults.insert(stormy.faults.end(), 4, Fault::hand_over);
-  return {{"calm_moves", calm, {"queue moved without faults"}},
+  return {{"calm_moves",
+           calm,
+           {"queue moved without faults", "queue moved within a publisher's turn",
+            "queue moved within a transaction", "large message committed during two switches"}},
           {"moves",
            stormy,
            {"queue moved", "queue moved with unacknowledged messages", "switch aborted",

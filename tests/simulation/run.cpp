@@ -70,7 +70,6 @@ class Run {
     if (!world_.failed() && plan_.stalls_disk) stalled_disk_.run();
     world_.report_deferred();
     Tally tally = world_.tally;
-    tally["published"] += workload_.published();
     tally["confirmed"] += cluster_.checkers.confirmed();
     tally["delivered"] += cluster_.checkers.deliveries();
     return {world_.violations(), tally};

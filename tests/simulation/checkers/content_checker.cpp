@@ -19,11 +19,9 @@ bool is_queued_in(const queue::Machine& machine, QueueId id, MessageId message) 
 
 }  // namespace
 
-void add_native_slice(queue::Content& content) {
-  using namespace std::string_view_literals;
-  if (!content.properties.ends_with("odd")) return;
-  content.properties = "\0\x28\x03odd\x06native"sv;
-  content.native = simulated_slice;
+void add_native_slice(Publication& message) {
+  message.properties.app_id = "native";
+  message.native = simulated_slice;
 }
 
 std::string annotations_for(queue::SettleKind kind) {

@@ -9,12 +9,13 @@
 
 #include "broker/queue/delivery.h"
 #include "broker/queue_group/queue_state.h"
+#include "tests/simulation/clients/publishing_channel.h"
 #include "tests/simulation/world.h"
 
 namespace warren::simulation {
 
-// Gives a slice to the messages whose properties_of() are odd, and marks them by an app-id.
-void add_native_slice(queue::Content& content);
+// Gives the message a slice, and marks it by an app-id.
+void add_native_slice(Publication& message);
 // What a consumer adds when it settles in this way.
 std::string annotations_for(queue::SettleKind kind);
 

@@ -179,6 +179,7 @@ void Watcher::check_leader(GroupId group, Seen& seen) {
 void Watcher::after_turn(std::size_t lane) {
   const BootTime now = cluster_.world.now();
   cluster_.check_routing(process_);
+  if (cluster_.after_turn) cluster_.after_turn(process_);
   for (; process_.catalog(lane).group(GroupId(cluster_.groups + 1)); ++cluster_.groups)
     ++cluster_.world.tally["group added"];
   for (GroupId group(0); group.value <= cluster_.groups; ++group) {

@@ -79,6 +79,7 @@ AtomicClients::Connection* AtomicClients::connect() {
   Connection& connection = connections_.emplace_back();
   connection.owner = this;
   connection.session = {process.node(), process.incarnation()};
+  connection.channel = PublishingChannel(cluster_, process, reactor);
   connection.groups = &process.groups(reactor);
   connection.key = connection.groups->open(&connection);
   for (const Queue& source : queues_) {
@@ -95,6 +96,7 @@ AtomicClients::Connection* AtomicClients::connect() {
 }
 
 void AtomicClients::Connection::close() {
+  channel.close();
   if (key != 0) groups->close(std::exchange(key, 0), [](const Result<void>&) {});
 }
 
@@ -115,21 +117,15 @@ void AtomicClients::on_delivery(Connection& connection, queue::Delivery delivery
   connection.groups->submit(group, {queue::ClientCommand(ack)});
 }
 
-void AtomicClients::publish(Connection& connection, Role role, service::Transaction& transaction) {
-  const Queue& target = queues_[role];
-  const Bytes body(Key{first_atomic_publisher + attempts_.size() - 1, 1}.octets());
-  service::Transaction::Published& one = transaction.published.emplace_back();
-  one.to.add(target.group, target.id);
-  queue::Publish& command = one.command;
-  command.content = {body.owner(), {}, published_key, properties_of(0), body.view()};
-  if (role == results && world_.chance(200)) {
-    command.upload = queue::upload_of(connection.key, static_cast<std::uint32_t>(attempts_.size()));
-    command.upload_octets = body.size();
-    const queue::Part part{
-        {connection.key, 0}, command.upload, {body.owner(), {}, {}, {}, body.view()}};
-    connection.groups->submit(target.group, {queue::ClientCommand(part)});
-  }
-  attempts_.back().targets.insert(target.id);
+void AtomicClients::publish(Connection& connection, Role role) {
+  PublishingChannel& channel = connection.channel;
+  const Key key{first_atomic_publisher + attempts_.size() - 1, 1};
+  Publication message = Publication::of(key, {channel.name_of(queues_[role].id)});
+  attempts_.back().targets.insert(queues_[role].id);
+  if (role != results || world_.chance(800)) return channel.publish(std::move(message));
+  channel.begin_upload(std::move(message));
+  channel.add_part(key.octets());
+  channel.end_upload();
 }
 
 // The window is small, so that commits wait for it.
@@ -145,11 +141,29 @@ service::CommitOptions AtomicClients::draw_options(const Connection& connection,
 void AtomicClients::commit(Connection& connection) {
   if (connection.held.empty() && is_draining_) return;
   const std::size_t number = attempts_.size();
-  Attempt& attempt = attempts_.emplace_back();
+  attempts_.emplace_back();
+  connection.channel.begin_transaction();
+  publish(connection, results);
+  publish(connection, connection.held.empty() ? jobs : limited_results);
+  connection.settling = std::exchange(connection.held, {});
+  connection.is_committing = true;
+  connection.channel.commit(
+      std::bind_front(&AtomicClients::on_result, this, std::ref(connection), number),
+      std::bind_front(&AtomicClients::submit, this, std::ref(connection), number));
+}
+
+// Adds the acks, which the channel does not know, and chooses how to commit.
+void AtomicClients::submit(Connection& connection, std::size_t number,
+                           const service::GroupCommands& routed, service::OnCommit done) {
+  Attempt& attempt = attempts_[number];
   service::Transaction transaction;
-  publish(connection, results, transaction);
-  publish(connection, connection.held.empty() ? jobs : limited_results, transaction);
-  for (const queue::Delivery& job : std::exchange(connection.held, {})) {
+  for (const auto& [group, list] : routed)
+    for (const queue::ClientCommand& command : list) {
+      const auto& message = std::get<queue::Publish>(command);
+      transaction.published.push_back({.command = message});
+      transaction.published.back().to.add(group, message.queues.front());
+    }
+  for (const queue::Delivery& job : std::exchange(connection.settling, {})) {
     attempt.settled.push_back(attempt_of(job));
     transaction.settled.push_back(
         {{DeliveryTag(), queues_[jobs].group, job.queue, job.held}, queue::SettleKind::ack});
@@ -159,23 +173,23 @@ void AtomicClients::commit(Connection& connection) {
   service::GroupCommands commands = transaction.take_work();
   if (world_.chance(500)) std::ranges::reverse(commands);  // another group becomes the primary
   if (commands.size() > 1) ++world_.tally["atomic commit across groups"];
-  connection.is_committing = true;
-  connection.groups->commit(
-      std::move(commands),
-      [this, &connection, number](const service::CommitResult& result) {
-        attempts_[number].told = result.state;
-        attempts_[number].told_partial = result.is_partial;
-        if (result.is_partial) ++world_.tally["partial commit"];
-        if (result.refusal == queue::TransactionRefusal::incomplete)
-          ++world_.tally["atomic commit with a stale ack"];
-        if (result.refusal == queue::TransactionRefusal::late)
-          ++world_.tally["atomic commit after it was resolved"];
-        connection.is_committing = false;
-        if (result.state == service::CommitState::unknown) return connection.close();
-        const bool committed = result.state == service::CommitState::committed;
-        ++world_.tally[committed ? "atomic commit" : "atomic commit refused"];
-      },
-      options);
+  connection.groups->commit(std::move(commands), std::move(done), options);
+}
+
+void AtomicClients::on_result(Connection& connection, std::size_t number,
+                              const service::CommitResult& result) {
+  attempts_[number].told = result.state;
+  attempts_[number].told_partial = result.is_partial;
+  if (result.is_partial) ++world_.tally["partial commit"];
+  if (result.refusal == queue::TransactionRefusal::incomplete)
+    ++world_.tally["atomic commit with a stale ack"];
+  if (result.refusal == queue::TransactionRefusal::late)
+    ++world_.tally["atomic commit after it was resolved"];
+  connection.is_committing = false;
+  if (result.state == service::CommitState::unknown || !connection.settling.empty())
+    return connection.close();
+  const bool committed = result.state == service::CommitState::committed;
+  ++world_.tally[committed ? "atomic commit" : "atomic commit refused"];
 }
 
 std::string AtomicClients::leftover() const {

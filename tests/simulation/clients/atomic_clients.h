@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/service/publish/transaction.h"
+#include "tests/simulation/clients/publishing_channel.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {
@@ -51,8 +52,10 @@ class AtomicClients {
     SessionId session;
     service::Groups* groups = nullptr;
     std::uint64_t key = 0;  // 0: closed
+    PublishingChannel channel;
     bool is_committing = false;
     std::vector<queue::Delivery> held;
+    std::vector<queue::Delivery> settling;  // by a commit whose messages are being routed
   };
 
   void step(Connection* connection);
@@ -60,7 +63,10 @@ class AtomicClients {
   bool declare(Process& process, std::uint64_t reactor);
   Connection* connect();
   void commit(Connection& connection);
-  void publish(Connection& connection, Role role, service::Transaction& transaction);
+  void publish(Connection& connection, Role role);
+  void submit(Connection& connection, std::size_t number, const service::GroupCommands& routed,
+              service::OnCommit done);
+  void on_result(Connection& connection, std::size_t number, const service::CommitResult& result);
   service::CommitOptions draw_options(const Connection& connection,
                                       const service::Transaction& transaction);
   void on_delivery(Connection& connection, queue::Delivery delivery);

@@ -8,6 +8,7 @@
 #include "broker/service/topology/pause_queue.h"
 #include "tests/simulation/clients/credit_link.h"
 #include "tests/simulation/clients/key.h"
+#include "tests/simulation/clients/publishing_channel.h"
 #include "tests/simulation/clients/queue_kinds.h"
 
 namespace warren::simulation {
@@ -320,26 +321,19 @@ void FailoverDrills::on_delivery(Client& client, const queue::Delivery& delivery
 }
 
 void FailoverDrills::publish(Client& client, std::uint64_t count) {
-  std::vector<queue::ClientCommand> commands;
+  PublishingChannel channel(cluster_, *cluster_.process(client.node), client.key);
   for (std::uint64_t i = 0; i < count; ++i) {
-    const Bytes body(Key{drill_publisher, ++published_}.octets());
-    queue::Publish command;
-    command.origin = {client.key, published_};
-    command.content = {body.owner(), {}, published_key, properties_of(0), body.view()};
-    command.queues = {queue_};
-    commands.emplace_back(std::move(command));
+    const Key key{drill_publisher, ++published_};
+    const auto done = [this, key](service::PublishResult result) {
+      if (!service::is_confirmed(result)) return;
+      ++confirmed_;
+      cluster_.checkers.on_confirm(key, queue_);
+    };
+    channel.publish(Publication::of(key, {std::string(drill_queue)}), done);
   }
-  client.groups->submit(group_, std::move(commands));
   expect(wait_until(10s, [&] { return confirmed_ == published_; }),
          "the drill's messages were not confirmed");
-}
-
-void FailoverDrills::Client::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
-  for (const queue::CommandOutcome& one : outcomes) {
-    if (one.outcome.code != queue::OutcomeCode::ok || one.origin.tag == 0) continue;
-    ++owner->confirmed_;
-    owner->cluster_.checkers.on_confirm({drill_publisher, one.origin.tag}, owner->queue_);
-  }
+  channel.close();
 }
 
 // Repeats the call until it succeeds, as an operator would.

@@ -29,7 +29,7 @@ class FailoverDrills {
     BootTime at{0};
   };
   struct Client final : service::GroupSink {
-    void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
+    void on_outcomes(std::span<const queue::CommandOutcome>) override {}
     void on_deliveries(std::vector<queue::Delivery> deliveries) override;
     void on_incarnation_lost() override { close(); }
     void close();

@@ -54,12 +54,13 @@ void MqttDevice::connect() {
   if (nodes.empty()) return;
   Process& process = *cluster_.process(nodes[world_.draw(0, nodes.size() - 1)]);
   const std::uint64_t reactor = world_.draw(0, 1);
-  if (!process.catalog(reactor).vhost_exists("/")) return;
+  if (process.catalog(reactor).queue(targets_.back().id) == nullptr) return;
   Connection& connection = connections_.emplace_back();
   current_ = &connection;
   connection.device = this;
   connection.process = &process;
   connection.reactor = reactor;
+  connection.channel = PublishingChannel(cluster_, process, reactor);
   connection.earlier_queue = last_queue_;
   const auto session = std::make_shared<mqtt::MqttSession>(
       mqtt::MqttPorts{process.reactor(reactor), process.groups(reactor),
@@ -104,14 +105,29 @@ void MqttDevice::Connection::on_session_lost(mqtt::MqttSessionLoss loss) {
 
 // The device no longer reads from a connection that it has replaced.
 void MqttDevice::Connection::on_received(std::uint16_t packet_id, service::PublishResult result) {
-  if (device->current_ != this) return;
+  if (device->current_ != this || is_closed) return;
   if (result != service::PublishResult::accepted)
     return device->world_.violation("a QoS 2 message was refused");
   device->send(*std::ranges::find(device->exchanges_, packet_id, &Exchange::packet_id));
 }
 
+// The message is routed within a transaction, which the session commits with the packet id.
+void MqttDevice::Connection::publish(std::uint16_t packet_id, Publication message) {
+  const mqtt::Qos2Queue::Step step = unrouted.emplace_back(session.lock()->receive(packet_id));
+  channel.begin_transaction();
+  channel.publish(std::move(message));
+  const auto not_routed = [this](const service::CommitResult&) { close(false); };
+  channel.commit(not_routed, [this, step](service::GroupCommands commands, const auto&) {
+    std::erase(unrouted, step);
+    session.lock()->inbound().complete(*step, std::move(commands), nullptr);
+  });
+}
+
 void MqttDevice::Connection::close(bool drops_will) {
   is_closed = true;
+  channel.close();
+  for (const mqtt::Qos2Queue::Step& step : std::exchange(unrouted, {}))
+    session.lock()->inbound().refuse(*step);
   if (drops_will && will) device->checker_.at(*will).required_copies = 0;
   session.lock()->close({drops_will}, nullptr);
 }
@@ -185,15 +201,10 @@ void MqttDevice::send(Exchange& exchange) {
       if (connection == current_)
         std::erase_if(exchanges_, [id](const Exchange& one) { return one.packet_id == id; });
     });
-  const Bytes body(MqttChecker::body_of(exchange.message));
-  queue::Publish command;
-  command.content = {body.owner(), {}, published_key, properties_of(0), body.view()};
-  service::GroupCommands commands;
-  for (const catalog::QueueInfo& target : targets_) {
-    command.queues = {target.id};
-    service::commands_of(commands, target.group).emplace_back(command);
-  }
-  session->inbound().complete(*session->receive(id), std::move(commands), nullptr);
+  Publication message{.body = MqttChecker::body_of(exchange.message)};
+  for (const catalog::QueueInfo& target : targets_)
+    message.queues.push_back(target.name);
+  current_->publish(id, std::move(message));
 }
 
 }  // namespace warren::simulation

@@ -13,6 +13,7 @@
 
 #include "broker/protocols/mqtt/session/mqtt_session.h"
 #include "tests/simulation/checkers/mqtt_checker.h"
+#include "tests/simulation/clients/publishing_channel.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {
@@ -42,12 +43,15 @@ class MqttDevice {
     void on_session_lost(mqtt::MqttSessionLoss loss) override;
     void on_received(std::uint16_t packet_id, service::PublishResult result) override;
     bool is_alive() const { return !is_closed && !session.expired(); }
+    void publish(std::uint16_t packet_id, Publication message);
     void close(bool drops_will);
 
     MqttDevice* device = nullptr;
     Process* process = nullptr;
     std::uint64_t reactor = 0;
     std::weak_ptr<mqtt::MqttSession> session;  // ends with the process
+    PublishingChannel channel;
+    std::vector<mqtt::Qos2Queue::Step> unrouted;
     std::optional<std::size_t> will;
     bool delays_will = false, is_open = false, is_closed = false;
     QueueId earlier_queue, own_queue;

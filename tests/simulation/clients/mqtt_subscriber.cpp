@@ -87,6 +87,7 @@ void MqttSubscriber::connect() {
   Connection& connection = connections_.emplace_back();
   current_ = &connection;
   connection.client = this;
+  connection.channel = PublishingChannel(cluster_, process, 0);
   connection.groups = &process.groups(0);
   connection.key = connection.groups->open(&connection);
   if (purges() && world_.chance(500))
@@ -101,12 +102,8 @@ void MqttSubscriber::connect() {
 
 void MqttSubscriber::publish() {
   // Each body has a unique publisher id, made of this client's number and its message count.
-  const Bytes body(Key{first_subscriber_publisher + (number_ << 32) + ++published_, 1}.octets());
-  queue::Publish command;
-  command.origin = {current_->key, published_};
-  command.content = {body.owner(), {}, published_key, properties_of(0), body.view()};
-  command.queues = {queue_};
-  current_->groups->submit(group_, {queue::ClientCommand(std::move(command))});
+  const Key key{first_subscriber_publisher + (number_ << 32) + ++published_, 1};
+  current_->channel.publish(Publication::of(key, {mqtt::mqtt_queue_name(client_id(), 1)}));
 }
 
 // A client discards each PUBLISH whose id it has not released. MQTT 5 §4.3.3.
@@ -208,6 +205,7 @@ void MqttSubscriber::Connection::await_ack(std::function<void()> on_ack) {
 
 void MqttSubscriber::Connection::close() {
   if (!is_alive()) return;
+  channel.close();
   groups->close(std::exchange(key, 0), [](const Result<void>&) {});
   session.lock()->close({}, nullptr);
 }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "broker/protocols/mqtt/session/mqtt_session.h"
+#include "tests/simulation/clients/publishing_channel.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {
@@ -49,6 +50,7 @@ class MqttSubscriber {
     service::Groups* groups = nullptr;
     std::uint64_t key = 0;
     std::weak_ptr<mqtt::MqttSession> session;  // ends with the process
+    PublishingChannel channel;
     bool is_open = false;
     std::deque<queue::Delivery> waiting;
     std::set<std::uint16_t> in_flight;

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/simulation/clients/publishing_channel.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {
@@ -18,24 +19,17 @@ class Preparers {
   explicit Preparers(Cluster& cluster) : cluster_(cluster), world_(cluster.world) {}
 
   // Two more, which publish to that queue.
-  void add(QueueId queue, GroupId group);
+  void add(QueueId queue);
   // They only decide from now on.
   void stop() { stopped_ = true; }
 
-  // As Users has them. False: the channel is none of these clients'.
-  bool on_outcome(std::uint64_t channel, std::uint64_t tag, queue::Outcome outcome);
   void on_question(const Key& key);
-  void on_node_lost(NodeId node);
   // Of any message, to anybody.
   void on_delivery(const Key& key);
 
  private:
-  struct Place {
-    QueueId queue;
-    GroupId group;
-  };
   struct Message {
-    const Place* to = nullptr;
+    QueueId queue;
     bool confirmed = false;   // that it is prepared
     bool committing = false;  // somebody has asked for that
     bool committed = false;
@@ -46,12 +40,9 @@ class Preparers {
     bool confirmed = false;  // as it was when this was sent
   };
   struct Client {
-    const Place* to = nullptr;
-    std::uint64_t channel = 0;  // 0: not connected
-    NodeId node;
+    QueueId queue;
+    PublishingChannel channel;
     std::uint64_t next_sequence = 1;
-    std::uint64_t last_tag = 0;
-    std::map<std::uint64_t, Asked> asked;  // by tag
   };
 
   void step(Client& client);
@@ -59,11 +50,10 @@ class Preparers {
   void decide(Client& client, const Key& key);
   void submit(Client& client, const Key& key, queue::PrepareStep step);
   void done(const Asked& asked);
-  void refused(const Asked& asked, queue::OutcomeCode code);
+  void refused(const Asked& asked, service::PublishResult result);
 
   Cluster& cluster_;
   World& world_;
-  std::deque<Place> places_;
   std::deque<Client> clients_;
   std::map<Key, Message> messages_;
   std::vector<Key> undecided_;  // whoever comes next decides them

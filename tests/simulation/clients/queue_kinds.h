@@ -34,6 +34,7 @@ enum class QueueKind : std::uint8_t {
 constexpr std::uint64_t queue_kinds = 16;
 // Beside those: of an exchange. Nobody consumes from it.
 constexpr auto history_kind = static_cast<QueueKind>(queue_kinds);
+constexpr std::string_view history_exchange = "recent";
 constexpr std::uint64_t history_length = 7;
 constexpr std::uint64_t full_length = 6;  // of queues of kind `fills`
 // Of every message, by its number: queues without priorities pass over it.
@@ -53,7 +54,7 @@ constexpr std::uint64_t retry_min_ms = 700;
 constexpr std::uint64_t retry_max_ms = 2000;
 constexpr std::uint64_t retry_limit = 3;
 
-// What workloads publish with: a dead letter has its target's name.
+// The routing key of the commands that clients build without the router.
 constexpr std::string_view published_key = "key";
 // For queues that order by routing key. One key has half of the messages, so that they pile up.
 constexpr std::uint8_t order_key_of(std::uint64_t sequence) {

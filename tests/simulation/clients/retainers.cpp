@@ -9,12 +9,12 @@
 #include "broker/base/mqtt_slice.h"
 #include "broker/service/retained/store_access.h"
 #include "tests/simulation/clients/key.h"
+#include "tests/simulation/clients/publishing_channel.h"
 
 namespace warren::simulation {
 
 namespace {
 
-constexpr std::uint64_t retained_part_tag = 1, retained_publish_tag = 2;
 constexpr std::uint64_t first_retained_publisher = std::uint64_t{1} << 58;
 
 }  // namespace
@@ -31,7 +31,7 @@ void Retainers::step() {
     return service::declare_retained_store(process.definitions(reactor), "/",
                                            [](const Result<void>&) {});
   Reader& reader = readers_[world_.draw(0, readers_.size() - 1)];
-  if (reader.scan || world_.chance(700)) return write(process, reactor, *store);
+  if (reader.scan || world_.chance(700)) return write(process, reactor);
   const service::RetainedScan::Ports ports{process.reactor(reactor), process.groups(reactor),
                                            std::make_shared<service::MemoryBudget>()};
   std::vector<std::string> filters{"0/+", "1/#"};
@@ -42,45 +42,29 @@ void Retainers::step() {
 }
 
 // A topic has one awaited publish at a time, so its confirmed versions are in the order of the log.
-void Retainers::write(Process& process, std::uint64_t reactor, const catalog::QueueInfo& store) {
+void Retainers::write(Process& process, std::uint64_t reactor) {
   const std::size_t topic = world_.draw(0, topic_count - 1);
   std::deque<Write>& history = writes_[topic];
-  if (!history.empty() && history.back().groups != nullptr) return;
-  std::string text =
-      world_.chance(200) ? "" : Key{first_retained_publisher + topic, history.size()}.octets();
-  const std::size_t body_size = text.size();
-  append_mqtt_slice(text, {.retain = true, .topic = fmt::format("{}/{}", topic % 2, topic)});
-  const Bytes bytes(std::move(text));
+  if (!history.empty() && history.back().is_awaited) return;
+  Publication message{.exchange = "amq.topic"};
+  if (!world_.chance(200))
+    message.body = Key{first_retained_publisher + topic, history.size()}.octets();
+  append_mqtt_slice(message.native,
+                    {.retain = true, .topic = fmt::format("{}/{}", topic % 2, topic)});
+  if (world_.chance(100)) message.properties.expiration = "300";
   Write& attempt = history.emplace_back();
-  attempt.world = &world_;
-  attempt.node = process.node();
-  attempt.groups = &process.groups(reactor);
-  attempt.key = attempt.groups->open(&attempt);
-  queue::Publish command;
-  command.origin = {attempt.key, retained_publish_tag};
-  command.content = {bytes.owner(), {}, {}, {}, bytes.view().substr(0, body_size)};
-  command.queues = {store.id};
-  if (world_.chance(100)) command.ttl_ms = 300;
-  attempt.vanishes = body_size == 0 || command.ttl_ms.has_value();
-  std::vector<queue::ClientCommand> commands;
-  if (body_size > 0 && world_.chance(200)) {
-    command.upload = queue::upload_of(attempt.key, 1);
-    command.upload_octets = body_size;
-    commands.emplace_back(
-        queue::Part{{attempt.key, retained_part_tag}, command.upload, command.content});
-    command.content.body = {};
-  }
-  command.content.native = bytes.view().substr(body_size);
-  commands.emplace_back(std::move(command));
-  attempt.groups->submit(store.group, std::move(commands));
-}
-
-void Retainers::Write::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
-  for (const auto& [origin, outcome] : outcomes) {
-    if (origin.tag != retained_publish_tag || groups == nullptr) continue;
-    if (outcome.code == queue::OutcomeCode::ok) confirmed_at = world->now();
-    std::exchange(groups, nullptr)->close(key, [](const Result<void>&) {});
-  }
+  attempt.vanishes = message.body.empty() || message.properties.expiration;
+  PublishingChannel channel(cluster_, process, reactor);
+  const auto done = [this, &attempt, channel](service::PublishResult result) {
+    attempt.is_awaited = false;
+    if (service::is_confirmed(result)) attempt.confirmed_at = world_.now();
+    world_.after_us(0, std::bind_front(&PublishingChannel::close, channel));
+  };
+  if (message.body.empty() || world_.chance(800)) return channel.publish(std::move(message), done);
+  std::string part = std::exchange(message.body, {});
+  channel.begin_upload(std::move(message), done);
+  channel.add_part(std::move(part));
+  channel.end_upload();
 }
 
 void Retainers::read(Reader& reader) {
@@ -124,8 +108,6 @@ void Retainers::check(const Reader& reader, std::size_t topic) {
 void Retainers::on_node_lost(NodeId node) {
   for (Reader& reader : readers_)
     if (reader.node == node) reader.scan.reset();
-  for (std::deque<Write>& history : writes_)
-    if (!history.empty() && history.back().node == node) history.back().groups = nullptr;
 }
 
 }  // namespace warren::simulation

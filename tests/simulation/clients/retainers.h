@@ -26,13 +26,8 @@ class Retainers {
   static constexpr std::size_t topic_count = 12;
 
   // One publish. Its version is its index among those of its topic.
-  struct Write final : service::GroupSink {
-    void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
-
-    World* world = nullptr;
-    NodeId node;
-    service::Groups* groups = nullptr;  // null once the client has stopped waiting
-    std::uint64_t key = 0;
+  struct Write {
+    bool is_awaited = true;
     bool vanishes = false;  // it is a deletion, or expires
     BootTime confirmed_at = BootTime::max();
   };
@@ -44,7 +39,7 @@ class Retainers {
   };
 
   void step();
-  void write(Process& process, std::uint64_t reactor, const catalog::QueueInfo& store);
+  void write(Process& process, std::uint64_t reactor);
   void read(Reader& reader);
   void check(const Reader& reader, std::size_t topic);
 

@@ -21,7 +21,6 @@ Workload::Workload(Cluster& cluster, const Plan& plan)
       preparers_(cluster) {
   cluster.users = this;
   if (kinds_.empty()) kinds_.resize(world_.draw(2, 5));
-  publishers_.resize(plan.publishers ? *plan.publishers : world_.draw(1, 3));
   if (!plan.queues.empty()) return;
   has_history_ = world_.chance(300);
   std::uint64_t next_kind = world_.draw(0, queue_kinds - 1);
@@ -34,10 +33,8 @@ void Workload::start() {
     declare(n);
   if (has_history_) declare_history();
   bind();
-  for (std::size_t i = 0; i < publishers_.size(); ++i) {
-    publishers_[i].id = i + 1;
-    publisher_step(i);
-  }
+  publishers_.start(plan_.publishers ? *plan_.publishers : world_.draw(1, 3),
+                    kinds_.size() + has_history_);
 }
 
 void Workload::declare(std::uint32_t number) {
@@ -63,7 +60,7 @@ void Workload::declare(std::uint32_t number) {
           if (info == nullptr) continue;
           queues_[info->id] = info->group;
           cluster_.checkers.on_declared(info->id, kind);
-          if (kind == QueueKind::prepares) preparers_.add(info->id, info->group);
+          if (kind == QueueKind::prepares) preparers_.add(info->id);
           if (plan_.edits_messages) editor_.add(info->id, info->group, kind);
           for (std::uint64_t i = 0; i < 2; ++i) {
             if (kind == QueueKind::transactional) {
@@ -87,7 +84,7 @@ void Workload::declare(std::uint32_t number) {
 void Workload::declare_history() {
   for (NodeId node : cluster_.serving()) {
     const catalog::Snapshot& catalog = cluster_.process(node)->catalog();
-    const catalog::ExchangeInfo* exchange = catalog.exchange("/", "recent");
+    const catalog::ExchangeInfo* exchange = catalog.exchange("/", history_exchange);
     if (exchange == nullptr) continue;
     const catalog::QueueInfo* queue = catalog.queue(exchange->history);
     queues_[queue->id] = queue->group;
@@ -99,7 +96,7 @@ void Workload::declare_history() {
   if (process == nullptr) return;
   catalog::DeclareHistory declare;
   declare.vhost = "/";
-  declare.name = "recent";
+  declare.name = history_exchange;
   declare.type = "x-recent-history";
   declare.durable = true;
   declare.arguments = {{"x-recent-history-length", "long", std::to_string(history_length)}};
@@ -168,7 +165,6 @@ void Workload::check_part(const LargeDelivery& delivery, GroupId group, std::siz
 void Workload::on_outcome(std::uint64_t channel, std::uint64_t tag, queue::Outcome outcome) {
   if (tag == 0) return;  // a part's
   if (transactors_.on_outcome(channel, tag, outcome)) return;
-  if (preparers_.on_outcome(channel, tag, outcome)) return;
   if (editor_.on_outcome(channel, tag, outcome)) return;
   if (Consumer* consumer = consumer_of(channel)) {
     auto acked = consumer->acking.extract(tag);
@@ -176,24 +172,6 @@ void Workload::on_outcome(std::uint64_t channel, std::uint64_t tag, queue::Outco
     GroupId group = queues_.at(consumer->queue);
     if (cluster_.process(consumer->node)->watcher().reachable_since(group, acked.mapped().since))
       cluster_.checkers.on_acked(group, consumer->queue, acked.mapped().held.message);
-    return;
-  }
-  for (Publisher& publisher : publishers_) {
-    if (publisher.channel != channel) continue;
-    auto at = publisher.unconfirmed.find(tag);
-    if (at == publisher.unconfirmed.end()) {
-      world_.violation(fmt::format("channel {}: outcome of {} came twice", channel, tag));
-      return;
-    }
-    if (outcome.code == queue::OutcomeCode::ok)
-      for (QueueId queue : at->second.second)
-        cluster_.checkers.on_confirm(at->second.first, queue);
-    else
-      ++world_.tally[outcome.code == queue::OutcomeCode::rejected ? "publish rejected"
-                                                                  : "publish nacked"];
-    if (outcome.code != queue::OutcomeCode::ok) note_lost(at->second.first, at->second.second);
-    publisher.unconfirmed.erase(at);
-    return;
   }
 }
 
@@ -421,21 +399,12 @@ void Workload::on_node_lost(NodeId node) {
   transactors_.on_node_lost(node);
   binders_.on_node_lost(node);
   retainers_.on_node_lost(node);
-  preparers_.on_node_lost(node);
   editor_.on_node_lost(node);
   // A client whose node is gone asks another.
   for (const auto& [number, asked] : std::map(declaring_))
     if (asked == node) {
       declaring_.erase(number);
       world_.after(200ms, [this, number = number] { declare(number); });
-    }
-  for (Publisher& publisher : publishers_)
-    if (publisher.channel != 0 && publisher.node == node) {
-      publisher.channel = 0;
-      for (const auto& [tag, lost] : std::exchange(publisher.unconfirmed, {}))
-        note_lost(lost.first, lost.second);
-      if (publisher.upload) ++world_.tally["node lost within an upload"];
-      publisher.upload.reset();
     }
   for (Consumer& consumer : consumers_)
     if (consumer.channel != 0 && consumer.node == node) {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -16,6 +15,7 @@
 #include "tests/simulation/clients/credit_link.h"
 #include "tests/simulation/clients/editing/queue_editor.h"
 #include "tests/simulation/clients/preparers.h"
+#include "tests/simulation/clients/publishers.h"
 #include "tests/simulation/clients/queue_kinds.h"
 #include "tests/simulation/clients/retainers.h"
 #include "tests/simulation/clients/transactors.h"
@@ -30,7 +30,10 @@ class Workload final : public Users {
 
   void start();
   void use_retained_messages() { retainers_.start(); }
-  void stop_publishing() { publishing_ = false; }
+  void stop_publishing() {
+    publishing_ = false;
+    publishers_.stop();
+  }
   void drain() {
     draining_ = true;
     cluster_.checkers.on_drain();
@@ -47,12 +50,9 @@ class Workload final : public Users {
     resting_ = resting;
     transactors_.rest(resting);
   }
-  // To queues that let nothing else happen to them: some later, some for a while. False: there is
-  // no such queue.
-  bool publish_timed();
+  bool publish_timed() { return publishers_.publish_timed(); }
   bool declared() const { return queues_.size() == kinds_.size() + has_history_; }
   std::map<QueueId, GroupId> queues() const { return queues_; }
-  std::uint64_t published() const { return published_; }
 
   void on_outcome(std::uint64_t channel, std::uint64_t tag, queue::Outcome outcome) override;
   void on_delivery(std::uint64_t channel, GroupId group, queue::Delivery delivery) override;
@@ -62,28 +62,6 @@ class Workload final : public Users {
   void on_node_lost(NodeId node) override;
 
  private:
-  // A message whose body goes ahead of it, step by step.
-  struct Upload {
-    Key key;
-    std::map<GroupId, std::vector<QueueId>> targets;
-    std::uint64_t parts = 0;  // so far
-    std::uint64_t wanted = 0;
-    std::uint64_t octets = 0;
-  };
-  // Was refused, or never answered.
-  struct Again {
-    Key key;
-    std::vector<QueueId> queues;
-  };
-  struct Publisher {
-    std::uint64_t id = 0;
-    std::uint64_t channel = 0;  // 0: not connected
-    NodeId node;
-    std::uint64_t next_sequence = 1;
-    std::uint64_t next_tag = 1;
-    std::map<std::uint64_t, std::pair<Key, std::vector<QueueId>>> unconfirmed;  // by tag
-    std::optional<Upload> upload;
-  };
   struct Consumer {
     QueueId queue;
     std::uint64_t channel = 0;  // 0: not connected
@@ -108,20 +86,6 @@ class Workload final : public Users {
   void declare(std::uint32_t number);
   void declare_history();
   void bind();
-  void publish(Publisher& publisher);
-  void publish_one(Publisher& publisher, Process& process);
-  void publish_again(Publisher& publisher, Process& process);
-  bool all_are(QueueKind kind, const std::vector<QueueId>& queues) const;
-  bool take_once(const std::vector<QueueId>& queues) const;
-  void note_lost(const Key& key, const std::vector<QueueId>& queues);
-  void upload_step(Publisher& publisher, Process& process);
-  void send_part(Publisher& publisher, Process& process);
-  void end_upload(Publisher& publisher, Process& process);
-  std::uint64_t delay(const Key& key, const std::map<GroupId, std::vector<QueueId>>& targets);
-  void publish_later(QueueId queue, GroupId group, Milliseconds delay, Milliseconds ttl);
-  void submit_publish(Publisher& publisher, Process& process, GroupId group,
-                      queue::Publish publish);
-  void publisher_step(std::size_t index);
   using LargeDelivery = std::shared_ptr<const queue::Delivery>;
   void read_part(std::uint64_t channel, GroupId group, LargeDelivery delivery, std::size_t part);
   void check_part(const LargeDelivery& delivery, GroupId group, std::size_t part,
@@ -146,15 +110,13 @@ class Workload final : public Users {
   bool has_history_;
   std::map<QueueId, GroupId> queues_;
   std::map<std::uint32_t, NodeId> declaring_;  // queue's number -> the node that was asked
-  std::vector<Publisher> publishers_;
-  std::deque<Again> again_;
+  Publishers publishers_{cluster_, queues_};
   std::vector<Consumer> consumers_;
   Transactors transactors_;
   Binders binders_;
   Retainers retainers_{cluster_};
   Preparers preparers_;
   QueueEditor editor_{cluster_};
-  std::uint64_t published_ = 0;
   std::uint64_t next_settle_ = 1;
   bool publishing_ = true;
   bool draining_ = false;

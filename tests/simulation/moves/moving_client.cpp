@@ -31,11 +31,14 @@ MovingClient::MovingClient(Cluster& cluster, MoveChecker& checker, const MovingQ
       queues_(queues),
       session_{process.node(), process.incarnation()},
       groups_(process.groups(reactor)),
-      definitions_(process.definitions(reactor)),
       publisher_(first_moving_publisher + number),
-      key_(groups_.open(this)) {
-  look_up();
-  consumer_groups_ = routes_;
+      key_(groups_.open(this)),
+      channel_(cluster, process, reactor),
+      transaction_channel_(cluster, process, reactor),
+      uses_tx_commit_(world_.chance(400)) {
+  if (uses_tx_commit_) transaction_channel_.select_transactions();
+  for (const QueueId queue : queues_)
+    consumer_groups_[queue] = process.catalog(reactor).queue(queue)->group;
   for (const QueueId queue : queues_)
     if (queue != queue_of(MovingKind::expiring)) consume(queue);
 }
@@ -46,12 +49,9 @@ bool MovingClient::is_alive() const {
 }
 
 void MovingClient::close() {
+  channel_.close();
+  transaction_channel_.close();
   if (is_alive()) groups_.close(std::exchange(key_, 0), [](const Result<void>&) {});
-}
-
-void MovingClient::look_up() {
-  for (const QueueId queue : queues_)
-    routes_[queue] = definitions_.catalog()->queue(queue)->group;
 }
 
 void MovingClient::consume(QueueId queue) {
@@ -84,84 +84,79 @@ Key MovingClient::next_key(Milliseconds delay) {
   return key;
 }
 
-queue::Publish MovingClient::make_publish(const Publication& message) {
-  using namespace std::string_view_literals;
-  const Key& key = message.key;
-  const Bytes body(key.octets() + std::string(key.sequence % 50, 'x'));
-  queue::Publish publish;
-  publish.content = {body.owner(),
-                     {},
-                     "0123456"sv.substr(order_key_of(key.sequence), 1),
-                     properties_of(0),
-                     body.view()};
-  publish.queues.assign(message.queues.begin(), message.queues.end());
-  publish.priority = priority_of(key.sequence);
-  publish.duplicate = {key.publisher, key.sequence};
-  return publish;
+Publication MovingClient::make(const Key& key, const std::vector<QueueId>& queues) const {
+  Publication message = Publication::of(key, {});
+  message.body.append(key.sequence % 50, 'x');
+  for (const QueueId queue : queues) {
+    message.queues.push_back(channel_.name_of(queue));
+    if (queue == queue_of(MovingKind::ordered))
+      message.routing_key = std::to_string(order_key_of(key.sequence));
+    if (queue == queue_of(MovingKind::deduplicating))
+      message.add_header("x-deduplication-header", key.octets());
+  }
+  return message;
 }
 
-void MovingClient::send(const Publication& message, queue::Publish publish) {
-  publish.origin = {key_, ++last_number_};
-  published_[last_number_] = message;
-  groups_.submit(message.group, {queue::ClientCommand(std::move(publish))});
+PublishingChannel::OnResult MovingClient::await_result(const Key& key,
+                                                       const std::vector<QueueId>& queues) {
+  ++unconfirmed_;
+  return [this, key, queues](service::PublishResult result) {
+    --unconfirmed_;
+    if (result == service::PublishResult::unknown)
+      return checker_.expect_only_after_faults("a publish was not confirmed");
+    if (result != service::PublishResult::accepted)
+      return world_.violation(
+          fmt::format("{}:{} did not find its moving queue", key.publisher, key.sequence));
+    for (const QueueId queue : queues)
+      checker_.on_confirmed(key, queue);
+    if (queues.front() == queue_of(MovingKind::deduplicating)) repeatable_.push_back(key);
+  };
 }
 
 void MovingClient::publish_to(const std::vector<QueueId>& queues) {
   const Key key = next_key();
-  std::map<GroupId, std::vector<QueueId>> targets;
-  for (const QueueId queue : queues)
-    targets[routes_.at(queue)].push_back(queue);
-  for (const auto& [group, of_group] : targets)
-    send({key, group, of_group}, make_publish({key, group, of_group}));
+  channel_.publish(make(key, queues), await_result(key, queues));
 }
 
 void MovingClient::publish_delayed() {
   const QueueId queue = queue_of(MovingKind::delaying);
   const Milliseconds delay(world_.draw(1000, 3000));
-  const Publication message{next_key(delay), routes_.at(queue), {queue}};
-  queue::Publish publish = make_publish(message);
-  publish.delay_ms = static_cast<std::uint64_t>(delay.count());
-  send(message, std::move(publish));
+  const Key key = next_key(delay);
+  Publication message = make(key, {queue});
+  message.add_header("x-delay", std::int64_t{delay.count()});
+  channel_.publish(std::move(message), await_result(key, {queue}));
 }
 
 void MovingClient::continue_upload() {
-  const Publication& message = upload_->message;
-  const auto id = queue::upload_of(key_, static_cast<std::uint32_t>(message.key.sequence));
-  if (upload_->parts == 0 || world_.chance(500)) {
-    const Bytes bytes(part_of_moving(message.key, upload_->parts++));
-    upload_->bytes += bytes.size();
-    queue::Part part{{key_, 0}, id, {bytes.owner(), {}, {}, {}, bytes.view()}};
-    part.queues.assign(message.queues.begin(), message.queues.end());
-    return groups_.submit(message.group, {queue::ClientCommand(std::move(part))});
-  }
-  queue::Publish publish = make_publish(message);
-  publish.upload = id;
-  publish.upload_octets = upload_->bytes;
-  send(message, std::move(publish));
+  if (upload_->parts == 0 || world_.chance(500))
+    return channel_.add_part(part_of_moving(upload_->key, upload_->parts++));
+  channel_.end_upload();
   upload_.reset();
 }
 
 void MovingClient::publish() {
   using enum MovingKind;
+  if (transaction_ == TransactionState::open && world_.chance(200)) commit(std::nullopt);
+  if (!channel_.is_ready()) return;
   if (upload_) return continue_upload();
-  if (is_committing_ || published_.size() >= max_moving_unconfirmed) return;
-  if (world_.chance(30) && definitions_.may_route()) look_up();
+  if (unconfirmed_ >= max_moving_unconfirmed) return;
   const QueueId first = queue_of(deduplicating), second = queue_of(priorities);
   const std::uint64_t choice = world_.draw(0, 99);
   if (choice < 10) {
     publish_delayed();
-  } else if (choice < 25) {
+  } else if (choice < 20) {
     publish_to({first, second, queue_of(single_active)});
-  } else if (choice < 32) {
-    upload_ = Upload{{next_key(), routes_.at(first), {first}}};
-    if (routes_.at(second) == routes_.at(first)) upload_->message.queues.push_back(second);
-  } else if (choice < 40 && !repeatable_.empty()) {
+  } else if (choice < 27) {
+    const Key key = next_key();
+    upload_ = Upload{key};
+    channel_.begin_upload(make(key, {first, second}), await_result(key, {first, second}));
+  } else if (choice < 35 && !repeatable_.empty()) {
     const Key key = repeatable_[world_.draw(0, repeatable_.size() - 1)];
-    send({key, routes_.at(first), {first}}, make_publish({key, routes_.at(first), {first}}));
-  } else if (choice < 44) {
+    channel_.publish(make(key, {first}), await_result(key, {first}));
+  } else if (choice < 39) {
     get(second);
-  } else if (choice < 50 && published_.empty()) {
-    commit(std::nullopt);
+  } else if (choice < (transaction_ == TransactionState::open ? 85 : 50)) {
+    if (transaction_ != TransactionState::committing) publish_in_transaction();
   } else {
     constexpr std::array kinds{deduplicating, priorities, single_active,
                                counting,      ordered,    expiring};
@@ -169,49 +164,87 @@ void MovingClient::publish() {
   }
 }
 
-void MovingClient::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
-  using enum queue::OutcomeCode;
-  for (const auto& [origin, outcome] : outcomes) {
-    const auto answered = published_.extract(origin.tag);
-    if (!answered) continue;
-    const Publication& message = answered.mapped();
-    if (outcome.code == rejected || outcome.code == queue_gone)
-      world_.violation(fmt::format("{}:{} did not find its moving queue", message.key.publisher,
-                                   message.key.sequence));
-    if (outcome.code != ok) {
-      checker_.expect_only_after_faults("a publish was not confirmed");
-      continue;
-    }
-    for (const QueueId queue : message.queues)
-      checker_.on_confirmed(message.key, queue);
-    if (message.queues.front() == queue_of(MovingKind::deduplicating))
-      repeatable_.push_back(message.key);
+void MovingClient::finish_publishing() {
+  if (upload_) continue_upload();
+  if (transaction_ == TransactionState::open) commit(std::nullopt);
+}
+
+// The turn's batch then names both groups for the queue. A message to another queue comes first, so
+// that the batch may begin with the new group.
+void MovingClient::publish_around_move(Process& process) {
+  using enum MovingKind;
+  if (process.node() != session_.node || !is_alive() || upload_) return;
+  const auto next = process.newest_catalog();
+  if (std::exchange(announced_, next->index()) == next->index()) return;
+  constexpr std::array kinds{deduplicating, single_active, ordered, expiring};
+  for (const MovingKind kind : kinds) {
+    const QueueId queue = queue_of(kind);
+    if (next->queue(queue)->group == process.catalog(key_).queue(queue)->group) continue;
+    publish_to({queue_of(kinds[world_.draw(0, kinds.size() - 1)])});
+    publish_to({queue});
+    process.reactor(key_).post([this, queue] {
+      if (!channel_.is_ready() || upload_) return;
+      ++world_.tally["queue moved within a publisher's turn"];
+      publish_to({queue});
+    });
   }
 }
 
-// A commit is not ordered with the channel's publishes, so it has a publisher of its own.
-void MovingClient::commit(std::optional<queue::Delivery> acknowledged) {
-  const Key key{publisher_ + (++last_number_ << 24), 1};
-  checker_.on_published(key, {});
-  Commit& made = commits_.emplace_back(
-      Commit{key, {queue_of(MovingKind::priorities), queue_of(MovingKind::counting)}});
-  service::GroupCommands commands;
-  for (const QueueId queue : made.queues)
-    service::commands_of(commands, routes_.at(queue))
-        .emplace_back(make_publish({key, routes_.at(queue), {queue}}));
-  if (acknowledged) {
-    const QueueId queue = acknowledged->queue;
-    service::commands_of(commands, consumer_groups_.at(queue))
-        .emplace_back(queue::Settle{{}, queue, queue::SettleKind::ack, {acknowledged->held}});
+// Each transaction counts as a publisher of its own. Its messages have the same priority, so that
+// they must keep their order.
+void MovingClient::publish_in_transaction() {
+  using enum MovingKind;
+  if (std::exchange(transaction_, TransactionState::open) == TransactionState::none) {
+    commits_.push_back({publisher_ + (++last_number_ << 24)});
+    if (!uses_tx_commit_) transaction_channel_.begin_transaction();
   }
-  is_committing_ = true;
-  groups_.commit(std::move(commands), [this, &made](const service::CommitResult& result) {
-    is_committing_ = false;
+  Commit& open = commits_.back();
+  const Key key{open.publisher, (open.messages.size() + 1) * (highest_priority + 1)};
+  checker_.on_published(key, {});
+  std::vector queues{queue_of(priorities), queue_of(counting), queue_of(deduplicating)};
+  std::swap(queues.front(), queues[world_.draw(0, 2)]);
+  queues.resize(world_.draw(1, 2));
+  for (const QueueId queue : queues) {
+    const GroupId group = cluster_.process(session_.node)->catalog(key_).queue(queue)->group;
+    if (open.groups.try_emplace(queue, group).first->second != group)
+      ++world_.tally["queue moved within a transaction"];
+    open.messages.emplace_back(key, queue);
+  }
+  if (world_.chance(800)) return transaction_channel_.publish(make(key, queues));
+  open.has_upload = true;
+  transaction_channel_.begin_upload(make(key, queues));
+  for (std::uint64_t part = 0; part < 2; ++part)
+    transaction_channel_.add_part(part_of_moving(key, part));
+  transaction_channel_.end_upload();
+}
+
+void MovingClient::commit(const std::optional<queue::Delivery>& acknowledged) {
+  Commit& made = commits_.back();
+  const auto is_switching = [this](const auto& routed) {
+    const auto* move = cluster_.process(session_.node)->catalog(key_).moves().find(routed.first);
+    return move != nullptr && move->is_switching();
+  };
+  if (made.has_upload && std::ranges::count_if(made.groups, is_switching) > 1)
+    ++world_.tally["large message committed during two switches"];
+  PublishingChannel::Committer add_ack;
+  if (acknowledged) {
+    made.keeps_ack = true;
+    const queue::Settle ack{{}, acknowledged->queue, queue::SettleKind::ack, {acknowledged->held}};
+    add_ack = [this, &made, ack](service::GroupCommands commands, service::OnCommit done) {
+      made.keeps_ack = false;
+      service::commands_of(commands, consumer_groups_.at(ack.queue)).emplace_back(ack);
+      groups_.commit(std::move(commands), std::move(done));
+    };
+  }
+  const auto done = [this, &made](const service::CommitResult& result) {
+    transaction_ = TransactionState::none;
     made.told = result.state;
     if (result.state == service::CommitState::committed) return;
     checker_.expect_only_after_faults("a commit failed: " + result.reason);
-    if (result.state == service::CommitState::unknown) close();
-  });
+    if (result.state == service::CommitState::unknown || uses_tx_commit_ || made.keeps_ack) close();
+  };
+  transaction_ = TransactionState::committing;
+  transaction_channel_.commit(done, std::move(add_ack));
 }
 
 // --- Consuming.
@@ -253,7 +286,7 @@ void MovingClient::fetch(std::uint64_t number, Holding& holding) {
 }
 
 void MovingClient::settle(bool is_draining) {
-  for (auto at = held_.begin(); at != held_.end();) {
+  for (auto at = held_.begin(); at != held_.end() && is_alive();) {
     auto& [number, holding] = *at;
     const queue::Delivery& delivery = holding.delivery;
     const bool is_large = !delivery.parts.empty();
@@ -270,7 +303,8 @@ void MovingClient::settle(bool is_draining) {
                          delivery.delivery_count < 3 && world_.chance(400);
     const auto kind = returns ? queue::SettleKind::requeue_reject : queue::SettleKind::ack;
     if (returns) checker_.on_returned(Key::parse(delivery.content.body), delivery.queue);
-    if (!returns && !is_draining && !is_committing_ && world_.chance(50))
+    if (!returns && !uses_tx_commit_ && transaction_ == TransactionState::open &&
+        world_.chance(100))
       commit(delivery);
     else if (!holding.is_refused)
       groups_.submit(

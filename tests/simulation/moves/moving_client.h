@@ -1,5 +1,6 @@
-// MovingClient: one connection that publishes to, and consumes from, queues that keep moving. Like
-// the protocols' front ends, it goes on naming the group that it once looked up for a queue.
+// MovingClient: one client that publishes to, and consumes from, queues that keep moving. It has
+// one channel with confirms and one with transactions. Like the protocols' front ends, its
+// consumers go on naming the group that they once looked up.
 #pragma once
 
 #include <array>
@@ -8,10 +9,12 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "broker/service/backend/groups.h"
 #include "broker/service/transactions/commit_result.h"
+#include "tests/simulation/clients/publishing_channel.h"
 #include "tests/simulation/cluster.h"
 #include "tests/simulation/moves/move_checker.h"
 
@@ -22,8 +25,11 @@ using MovingQueueIds = std::array<QueueId, moving_kinds>;
 class MovingClient final : private service::GroupSink {
  public:
   struct Commit {
-    Key key;
-    std::vector<QueueId> queues;
+    std::uint64_t publisher = 0;
+    std::vector<std::pair<Key, QueueId>> messages;
+    std::map<QueueId, GroupId> groups;  // at each queue's first message
+    bool has_upload = false;
+    bool keeps_ack = false;  // until its messages are routed
     std::optional<service::CommitState> told;
   };
 
@@ -35,23 +41,20 @@ class MovingClient final : private service::GroupSink {
   void close();
   // Publishes something, or continues a large message.
   void publish();
-  void finish_upload() {
-    if (upload_) continue_upload();
-  }
+  // Continues its large message, and commits its transaction.
+  void finish_publishing();
+  // If the next turn tells its reactor of a move, it publishes both before and after that.
+  void publish_around_move(Process& process);
   // Settles some of the messages that it holds.
   void settle(bool is_draining);
-  bool is_busy() const { return upload_ || !published_.empty() || is_committing_; }
+  bool is_busy() const { return unconfirmed_ > 0 || transaction_ != TransactionState::none; }
   const std::deque<Commit>& commits() const { return commits_; }
 
  private:
-  struct Publication {
-    Key key;
-    GroupId group;
-    std::vector<QueueId> queues;
-  };
+  enum class TransactionState : std::uint8_t { none, open, committing };
   struct Upload {
-    Publication message;
-    std::uint64_t parts = 0, bytes = 0;
+    Key key;
+    std::uint64_t parts = 0;
   };
   struct Holding {
     queue::Delivery delivery;
@@ -60,20 +63,20 @@ class MovingClient final : private service::GroupSink {
   };
 
   QueueId queue_of(MovingKind kind) const { return queues_[std::to_underlying(kind)]; }
-  void look_up();
   void consume(QueueId queue);
   void get(QueueId queue);
   Key next_key(Milliseconds delay = {});
-  queue::Publish make_publish(const Publication& message);
-  void send(const Publication& message, queue::Publish publish);
+  Publication make(const Key& key, const std::vector<QueueId>& queues) const;
+  PublishingChannel::OnResult await_result(const Key& key, const std::vector<QueueId>& queues);
   void publish_to(const std::vector<QueueId>& queues);
   void publish_delayed();
   void continue_upload();
-  void commit(std::optional<queue::Delivery> acknowledged);
+  void publish_in_transaction();
+  void commit(const std::optional<queue::Delivery>& acknowledged);
   void take(queue::Delivery delivery);
   void fetch(std::uint64_t number, Holding& holding);
 
-  void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
+  void on_outcomes(std::span<const queue::CommandOutcome>) override {}
   void on_deliveries(std::vector<queue::Delivery> deliveries) override;
   void on_consumer_cancelled(ConsumerNumber) override;
   void on_holdings_refused(QueueId queue, std::span<const queue::Held> held) override;
@@ -84,17 +87,19 @@ class MovingClient final : private service::GroupSink {
   const MovingQueueIds& queues_;
   const SessionId session_;
   service::Groups& groups_;
-  service::Definitions& definitions_;
   const std::uint64_t publisher_;
   std::uint64_t key_;
-  std::map<QueueId, GroupId> routes_, consumer_groups_;
-  std::uint64_t last_number_ = 0;                   // of sequences, tags and holdings
-  std::map<std::uint64_t, Publication> published_;  // without an outcome, by tag
-  std::vector<Key> repeatable_;                     // confirmed by the deduplicating queue
+  PublishingChannel channel_, transaction_channel_;
+  const bool uses_tx_commit_;  // instead of named transactions
+  std::map<QueueId, GroupId> consumer_groups_;
+  std::uint64_t last_number_ = 0;  // of sequences and holdings
+  std::size_t unconfirmed_ = 0;
+  CatalogIndex announced_;       // the last catalog that publish_around_move() has seen
+  std::vector<Key> repeatable_;  // confirmed by the deduplicating queue
   std::optional<Upload> upload_;
   std::map<std::uint64_t, Holding> held_;
   std::deque<Commit> commits_;
-  bool is_committing_ = false;
+  TransactionState transaction_ = TransactionState::none;
 };
 
 }  // namespace warren::simulation

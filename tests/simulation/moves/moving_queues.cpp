@@ -70,6 +70,10 @@ void declare_moving(Process& process, std::string name, catalog::Arguments argum
 void MovingQueues::start() {
   is_running_ = true;
   cluster_.moves = &checker_;
+  cluster_.after_turn = [this](Process& process) {
+    for (MovingClient& client : clients_)
+      client.publish_around_move(process);
+  };
   for (int client = 0; client < 3; ++client)
     client_step(nullptr);
   operator_step();
@@ -98,6 +102,7 @@ bool MovingQueues::declare(Process& process, std::uint64_t reactor) {
 void MovingQueues::client_step(MovingClient* client) {
   if (!is_running_) return;
   if (client == nullptr || !client->is_alive()) {
+    if (client != nullptr) client->close();
     Process* process = any_process();
     const std::uint64_t reactor = world_.draw(0, 1);
     if (process != nullptr && process->definitions(reactor).may_route() &&
@@ -108,7 +113,7 @@ void MovingQueues::client_step(MovingClient* client) {
     client->close();
   } else {
     if (!is_draining_) client->publish();
-    if (is_draining_) client->finish_upload();
+    if (is_draining_) client->finish_publishing();
     client->settle(is_draining_);
   }
   const bool is_connected = client != nullptr && client->is_alive();
@@ -136,11 +141,10 @@ void MovingQueues::operator_step() {
 void MovingQueues::abuse_doomed_queue(Process& process) {
   const catalog::QueueInfo* info = process.catalog().queue("/", doomed_queue_name);
   if (info == nullptr) return declare_moving(process, doomed_queue_name, {});
-  const Bytes body(std::string(40, 'd'));
-  queue::Publish publish;
-  publish.content = {body.owner(), {}, published_key, {}, body.view()};
-  publish.queues = {info->id};
-  process.groups(0).submit(info->group, std::vector<queue::ClientCommand>(20, publish));
+  PublishingChannel channel(cluster_, process, 0);
+  for (int i = 0; i < 20; ++i)
+    channel.publish({.queues = {doomed_queue_name}, .body = std::string(40, 'd')});
+  channel.close();
   world_.after_us(world_.draw(0, 80'000), [this] {
     Process* other = any_process();
     const auto* doomed = other ? other->catalog().queue("/", doomed_queue_name) : nullptr;
@@ -241,6 +245,7 @@ std::string MovingQueues::leftover() {
 void MovingQueues::finish() {
   if (!is_running_) return;
   is_draining_ = true;
+  cluster_.after_turn = nullptr;
   int quiet_rounds = 0;
   for (int round = 0; round < 600 && quiet_rounds < 3 && !world_.failed(); ++round) {
     world_.run_until(world_.now() + Milliseconds(200));
@@ -259,13 +264,13 @@ void MovingQueues::check_commits() const {
   using enum service::CommitState;
   for (const MovingClient& client : clients_)
     for (const MovingClient::Commit& commit : client.commits()) {
-      const auto arrived = std::ranges::count_if(
-          commit.queues, [&](QueueId queue) { return checker_.was_settled(commit.key, queue); });
-      const bool is_whole = arrived == std::ssize(commit.queues);
+      const auto arrived = std::ranges::count_if(commit.messages, [&](const auto& one) {
+        return checker_.was_settled(one.first, one.second);
+      });
+      const bool is_whole = arrived == std::ssize(commit.messages);
       if ((arrived > 0 && !is_whole) || (commit.told == committed && !is_whole) ||
           (commit.told == rolled_back && arrived > 0))
-        world_.violation(
-            fmt::format("commit {} to moving queues is not atomic", commit.key.publisher));
+        world_.violation(fmt::format("commit {} to moving queues is not atomic", commit.publisher));
     }
 }
 
