@@ -20,7 +20,8 @@ bool leader_knows(Process& leader, GroupId group, raft::MemberId member, raft::I
 
 void DiskFaults::step() {
   if (done_) return;
-  if (!copy_) {
+  // The node may have left the cluster since.
+  if (!copy_ || !cluster_.machine(copy_->node).member) {
     copy_ = take_copy();
     return;
   }
@@ -107,7 +108,7 @@ bool DiskFaults::await_rollback(NodeId node) {
 
 bool DiskFaults::all_others_can_tell(const Copy& copy) {
   for (NodeId other(1); other.value <= cluster_.size(); ++other) {
-    if (other == copy.node) continue;
+    if (other == copy.node || !cluster_.machine(other).member) continue;
     const auto known = cluster_.machine(other).history.peer(copy.node.value);
     if (!known || !storage::is_behind(copy.history.runs, known->position)) return false;
   }
@@ -118,6 +119,7 @@ void DiskFaults::put_back(Copy copy, bool truncates) {
   done_ = true;
   const NodeId node = copy.node;
   world_.note(fmt::format("the disk of node {} goes back in time", node));
+  ++world_.tally["disk went back in time"];
   ++world_.tally[truncates ? "synced writes lost" : "disk restored"];
   cluster_.crash(node);
   Machine& machine = cluster_.machine(node);

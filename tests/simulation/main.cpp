@@ -9,11 +9,13 @@
 #include <map>
 #include <optional>
 #include <random>
+#include <set>
 #include <string>
 #include <string_view>
 #include <thread>
 #include <vector>
 
+#include "tests/simulation/mixed_features.h"
 #include "tests/simulation/run_pool.h"
 
 namespace warren::simulation {
@@ -23,10 +25,11 @@ constexpr std::string_view usage = R"(Options:
   --seed N, --seeds A..B  The seeds to run. The default is 1..20.
   --new-seeds COUNT       Run that many seeds from a random start.
   --every N               Run only every Nth seed of the range.
+  --with FEATURE          Run only the seeds that draw that feature. It can be repeated.
   --profile NAME          Use that profile instead of the mixed plan.
   --case NAME             Use the profile that aims at that rare case.
-  --check-cases           Fail if a rare case is never reached.
-  --attempts N            With --check-cases: run a profile up to N times for its missing cases.
+  --check-cases           Fail if a rare case or a pair of features is never reached.
+  --attempts N            With --check-cases: add up to N runs for each profile, and for pairs.
   --calm                  Leave out all faults.
   --trace                 Print the events of each run.
   --jobs N                The number of runs at a time. The default is the number of cores.
@@ -39,6 +42,7 @@ struct Options {
   std::string_view program;
   std::uint64_t first = 1, last = 20, every = 1;
   Job job;  // for every seed
+  Features required;
   std::string_view rare_case;
   bool checks_cases = false;
   std::uint64_t attempts = 200;
@@ -66,12 +70,20 @@ bool draw_range(std::string_view text, Options& options) {
   return true;
 }
 
+bool require_feature(std::string_view name, Options& options) {
+  const Features all = all_features();
+  const auto found = std::ranges::find(all, name, &Feature::name);
+  if (found != all.end()) options.required.push_back(*found);
+  return found != all.end();
+}
+
 bool parse_value(std::string_view name, std::string_view value, Options& options) {
   if (name == "--seed")
     return parse_number(value, options.first) && parse_number(value, options.last);
   if (name == "--seeds") return parse_range(value, options);
   if (name == "--new-seeds") return draw_range(value, options);
   if (name == "--every") return parse_number(value, options.every) && options.every > 0;
+  if (name == "--with") return require_feature(value, options);
   if (name == "--attempts") return parse_number(value, options.attempts);
   if (name == "--jobs") return parse_number(value, options.processes) && options.processes > 0;
   if (name == "--profile") return (options.job.profile = find_profile(value)) != nullptr;
@@ -97,7 +109,7 @@ std::optional<Options> parse_options(int argc, char** argv) {
     } else if (const std::string_view value = ++i < argc ? argv[i] : "";
                !parse_value(name, value, options)) {
       fmt::print(stderr, "Invalid option: {} {}\n{}{}\n", name, value, usage,
-                 "The profiles and rare cases are listed in tests/simulation/profiles.cpp.");
+                 "See profiles.cpp and mixed_features.cpp in tests/simulation for the names.");
       return std::nullopt;
     }
   }
@@ -108,6 +120,10 @@ std::vector<Job> jobs_of_range(const Options& options) {
   std::vector<Job> jobs((options.last - options.first) / options.every + 1, options.job);
   for (std::size_t i = 0; i < jobs.size(); ++i)
     jobs[i].seed = options.first + i * options.every;
+  for (const Feature* feature : options.required)
+    std::erase_if(jobs, [feature](const Job& job) {
+      return std::ranges::count(features_of(job.seed), feature) == 0;
+    });
   return jobs;
 }
 
@@ -130,6 +146,11 @@ class Totals {
       violation = result.violations.front();
       fmt::print("seed {}: {}\n  again: {} {} --trace\n", job.seed, violation, options_.program,
                  job.arguments());
+      if (job.profile != nullptr) return;
+      fmt::print("  features:");
+      for (const Feature* feature : features_of(job.seed))
+        fmt::print(" {}", feature->name);
+      fmt::print("\n");
     });
     return violation;
   }
@@ -144,7 +165,7 @@ class Totals {
     fmt::print("{:>10} {:>6}  (* marks a rare case)\n", "times", "runs");
     for (const auto& [name, count] : counts_)
       fmt::print("{:>10} {:>6} {}{}\n", count.times, count.runs,
-                 profile_of_case(name) != nullptr ? '*' : ' ', name);
+                 profile_of_case(name) != nullptr || name.contains(" + ") ? '*' : ' ', name);
   }
 
  private:
@@ -185,13 +206,56 @@ bool reach_all_cases(const Options& options, Totals& totals) {
   return has_all;
 }
 
+std::set<std::string> missing_pairs(const Totals& totals) {
+  std::set<std::string> missing;
+  for (const std::string& pair : pairs_of(all_features()))
+    if (totals.runs_with(pair) == 0) missing.insert(pair);
+  return missing;
+}
+
+// Returns the seed that draws most of the missing pairs among `count` seeds from `first`.
+std::uint64_t best_seed_for(const std::set<std::string>& missing, std::uint64_t first,
+                            std::uint64_t count) {
+  std::uint64_t best = first;
+  std::ptrdiff_t most = 0;
+  for (std::uint64_t seed = first; seed < first + count; ++seed) {
+    const auto drawn = std::ranges::count_if(
+        pairs_of(features_of(seed)), [&](const auto& pair) { return missing.contains(pair); });
+    if (drawn <= most) continue;
+    most = drawn;
+    best = seed;
+  }
+  return best;
+}
+
+// Each round runs a few seeds from beyond the range that together draw all missing pairs. Returns
+// false if a pair is never reached.
+bool reach_all_pairs(const Options& options, Totals& totals) {
+  constexpr std::uint64_t candidates = 2000;
+  for (std::uint64_t attempt = 0; attempt < options.attempts && !missing_pairs(totals).empty();) {
+    std::vector<Job> round;
+    for (auto missing = missing_pairs(totals); !missing.empty() && attempt < options.attempts;) {
+      Job& job = round.emplace_back(options.job);
+      job.profile = nullptr;
+      job.seed = best_seed_for(missing, options.last + 1 + attempt++ * candidates, candidates);
+      for (const std::string& pair : pairs_of(features_of(job.seed)))
+        missing.erase(pair);
+    }
+    totals.run(round);
+  }
+  for (const std::string& pair : missing_pairs(totals))
+    fmt::print("never reached: {}\n", pair);
+  return missing_pairs(totals).empty();
+}
+
 bool check_seeds(const Options& options) {
   Totals totals(options);
   totals.run(jobs_of_range(options));
   const std::uint64_t in_range = totals.runs();
+  const bool has_pairs = !options.checks_cases || reach_all_pairs(options, totals);
   const bool has_cases = !options.checks_cases || reach_all_cases(options, totals);
   totals.print_counts();
-  const bool is_good = has_cases && totals.failures() == 0;
+  const bool is_good = has_pairs && has_cases && totals.failures() == 0;
   fmt::print("{} seeds from {}, {} more runs for rare cases, {} with a violation: {}\n", in_range,
              options.first, totals.runs() - in_range, totals.failures(),
              is_good ? "good" : "FAILED");

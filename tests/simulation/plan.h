@@ -58,20 +58,21 @@ struct Plan {
   std::optional<std::uint32_t> nodes;
   std::optional<std::uint32_t> groups;
 
-  std::vector<QueueKind> queues;  // empty: drawn, and so is `history`
+  std::vector<QueueKind> queues;  // empty: drawn
   std::optional<std::uint32_t> publishers;
   bool history = false;
+  bool order_keys = false;   // adds such a queue to the drawn ones
   bool link_credit = false;  // for most consumers, instead of a prefetch count
   bool only_gets = false;
   bool retained_messages = false;
   bool edits_messages = false;  // see QueueEditor
-  bool moves_queues = false;    // see MovingQueues. REQUIRES: two groups, no forced recovery
+  bool moves_queues = false;    // see MovingQueues. REQUIRES: two groups
   bool uses_logs = false;       // see LogClients
   bool compacts_topic = false;  // see CompactedTopic
-  bool uses_groups = false;     // see GroupClients. REQUIRES: no forced recovery
+  bool uses_groups = false;     // see GroupClients
   bool atomic_clients = false;
   bool mqtt_devices = false;
-  bool mqtt_subscribers = false;  // REQUIRES: mqtt_devices, and no atomic_clients
+  bool mqtt_subscribers = false;
 
   Milliseconds warm_up{1500};
   // Packets are lost and delayed from the start until the storm ends. 0: no storm, and no such
@@ -80,15 +81,17 @@ struct Plan {
   std::vector<Fault> faults;  // each step of the storm draws one
   std::uint64_t stream_loss_per_mille = 1;
   bool changes_members = false;
+  bool forces_recovery = false;  // after the storm; a shorter storm follows
   bool restores_disk = false;
   bool hangs_reads = false;  // in the storm, and again at the end
   bool publishes_while_healing = false;
   Scenario scenario = Scenario::none;
 
   // After the queues are drained.
-  std::uint64_t idle_per_mille = 0;
+  bool idles = false;
   bool replaces_idle_disk = false;
   std::optional<Drill> drill;
+  bool draws_drill = false;  // instead of `drill`
   bool stalls_disk = false;
 
   bool calm = false;  // nothing goes wrong, so the checkers allow less

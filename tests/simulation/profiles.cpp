@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "tests/simulation/mixed_features.h"
+
 namespace warren::simulation {
 
 namespace {
@@ -76,7 +78,7 @@ Profiles fault_profiles() {
        {.nodes = 3, .queues = {plain}, .publishers = 0, .scenario = Scenario::second_vote_request},
        {"vote requested again after a crash"}},
       {"idle",
-       {.nodes = 3, .queues = {plain}, .publishers = 0, .idle_per_mille = 1000},
+       {.nodes = 3, .queues = {plain}, .publishers = 0, .idles = true},
        {"reboot", "ripe in an idle group", "expired in an idle group"}},
   };
 }
@@ -288,7 +290,8 @@ Profiles membership_profiles() {
         .publishers = 1,
         .storm = 12s,
         .faults = mixed_faults(),
-        .changes_members = true},
+        .changes_members = true,
+        .forces_recovery = true},
        {"node joined", "node left", "node lost and forgotten", "disk replaced", "leave cancelled",
         "replica deleted", "group added", "change during a change", "add_member", "delete_member",
         "transfer_leadership", "rebalance", "drain", "forced recovery"}},
@@ -441,27 +444,10 @@ const Profile* profile_of_case(std::string_view rare_case) {
 }
 
 Plan mixed_plan(std::uint64_t seed) {
-  constexpr auto failover_drills = std::to_underlying(Drill::auto_delete) + 1;
   Plan plan{.warm_up = 4s, .storm = std::nullopt, .faults = mixed_faults()};
   plan.publishes_while_healing = true;
-  plan.changes_members = seed % 4 == 0;
-  plan.replaces_idle_disk = seed % 4 == 1;
-  plan.restores_disk = seed % 4 == 2;
-  plan.link_credit = seed % 4 == 3;
-  if (seed % 4 == 3) plan.drill = static_cast<Drill>(seed / 4 % failover_drills);
-  plan.idle_per_mille = plan.changes_members ? 0 : 400;
-  // Atomic clients finish only if no other client keeps starting transactions.
-  plan.atomic_clients = seed % 7 == 3;
-  plan.mqtt_devices = seed % 7 == 6;
-  plan.mqtt_subscribers = plan.mqtt_devices && seed % 5 == 0;
-  plan.stalls_disk = seed % 9 == 4;
-  plan.hangs_reads = seed % 10 == 7;
-  plan.retained_messages = seed % 11 == 6;
-  plan.edits_messages = seed % 13 == 5 || seed % 13 == 8;
-  plan.uses_logs = seed % 17 == 2;
-  plan.compacts_topic = seed % 37 == 11;
-  plan.uses_groups = seed % 23 == 5 && !plan.changes_members;
-  plan.moves_queues = seed % 41 == 9 && !plan.changes_members;
+  for (const Feature* feature : features_of(seed))
+    plan.*feature->flag = true;
   if (plan.moves_queues) plan.groups = 3;
   return plan;
 }
@@ -471,7 +457,7 @@ Plan calm_plan(Plan plan) {
   plan.changes_members = plan.restores_disk = plan.hangs_reads = false;
   plan.replaces_idle_disk = plan.stalls_disk = false;
   plan.scenario = Scenario::none;
-  plan.idle_per_mille = 0;
+  plan.forces_recovery = plan.idles = plan.draws_drill = false;
   plan.drill.reset();
   return plan;
 }

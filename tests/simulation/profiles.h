@@ -21,8 +21,7 @@ const std::vector<Profile>& profiles();
 const Profile* find_profile(std::string_view name);
 const Profile* profile_of_case(std::string_view rare_case);
 
-// The plan of a run without a profile: a long storm of all faults. The seed selects the further
-// clients and phases.
+// The plan of a run without a profile: a long storm of all faults. The seed draws its features.
 Plan mixed_plan(std::uint64_t seed);
 // The same clients, without any fault.
 Plan calm_plan(Plan plan);

@@ -42,7 +42,6 @@ class Run {
     // message from it (peers/grpc/stream.h). The gaps of other runs exceed the fault model.
     cluster_.streams_have_gaps = !plan.mqtt_subscribers;
     if (plan.retained_messages) workload_.use_retained_messages();
-    if (plan.mqtt_subscribers) mqtt_clients_.add_subscribers();
   }
 
   RunResult go() {
@@ -53,19 +52,22 @@ class Run {
     if (plan_.compacts_topic) compacted_topic_.start();
     if (plan_.uses_groups) group_clients_.start();
     if (plan_.atomic_clients) atomic_clients_.start();
-    if (plan_.mqtt_devices) mqtt_clients_.start();
+    if (plan_.mqtt_devices) mqtt_clients_.start_devices();
+    if (plan_.mqtt_subscribers) mqtt_clients_.start_subscribers();
     wait(plan_.warm_up);
     if (plan_.storm != 0ms) storms();
     if (!world_.failed() && plan_.scenario != Scenario::none) play_scenario();
     drain();
-    if (!world_.failed() && plan_.idle_per_mille > 0 && world_.chance(plan_.idle_per_mille)) {
+    if (plan_.idles || plan_.replaces_idle_disk || plan_.draws_drill || plan_.stalls_disk)
+      restore_redundancy();
+    if (!world_.failed() && plan_.idles) {
       Idle(cluster_, workload_).run();
       drain();
     }
     if (!world_.failed()) await_members();
     if (!world_.failed() && plan_.replaces_idle_disk) replace_disk_while_idle();
     if (!world_.failed() && plan_.hangs_reads) hanging_reads_.check_leaders();
-    if (!world_.failed() && plan_.drill) drill_failover();
+    if (!world_.failed() && (plan_.drill || plan_.draws_drill)) drill_failover();
     if (!world_.failed()) last_checks();
     if (!world_.failed() && plan_.stalls_disk) stalled_disk_.run();
     world_.report_deferred();
@@ -77,10 +79,11 @@ class Run {
 
  private:
   Cluster make_cluster() {
-    const std::uint32_t nodes = plan_.nodes                                   ? *plan_.nodes
-                                : plan_.changes_members && world_.chance(200) ? 1
-                                : world_.chance(700)                          ? 3
-                                                                              : 5;
+    const bool may_start_alone = plan_.changes_members && !plan_.restores_disk;
+    const std::uint32_t nodes = plan_.nodes                             ? *plan_.nodes
+                                : may_start_alone && world_.chance(200) ? 1
+                                : world_.chance(700)                    ? 3
+                                                                        : 5;
     return Cluster(world_, nodes,
                    plan_.groups ? *plan_.groups : static_cast<std::uint32_t>(world_.draw(1, 3)));
   }
@@ -107,7 +110,11 @@ class Run {
     world_.after(period, [this, a, b] { world_.mend(a, b); });
     if (ways == both) cut(b, a, there, period);
   }
-  NodeId any() { return NodeId(static_cast<std::uint32_t>(world_.draw(1, cluster_.size()))); }
+  // A machine that is in service.
+  NodeId any() {
+    const NodeId node(static_cast<std::uint32_t>(world_.draw(1, cluster_.size())));
+    return cluster_.machine(node).member ? node : any();
+  }
   NodeId any_but(NodeId node) {
     const NodeId other = any();
     return other == node ? any_but(node) : other;
@@ -115,17 +122,20 @@ class Run {
 
   void storms() {
     if (plan_.hangs_reads) hanging_reads_.strike_soon();
-    const bool changes = plan_.changes_members;
-    storm(plan_.storm ? *plan_.storm : Milliseconds(world_.draw(5'000, 15'000)), changes);
-    if (changes && !world_.failed() && world_.chance(500) && operator_.recover()) storm(3s, false);
+    storm(plan_.storm ? *plan_.storm : Milliseconds(world_.draw(5'000, 15'000)), true);
+    if (world_.tally.contains("node joined") && world_.tally.contains("node left"))
+      ++world_.tally["members changed under load"];
+    if (plan_.forces_recovery && !world_.failed() && operator_.recover()) storm(3s, false);
   }
 
-  // A change needs a majority to get anywhere, so faults are fewer beside changes.
-  void storm(Milliseconds period, bool changes) {
+  // A change needs a majority to get anywhere, so faults are fewer beside changes. The storm after
+  // a forced recovery restores no disk, because a group may have only one replica then.
+  void storm(Milliseconds period, bool is_first) {
+    const bool changes = is_first && plan_.changes_members;
     world_.faulty = !world_.calm;
     for (const BootTime end = world_.now() + period; world_.now() < end && !world_.failed();) {
       if (changes) operator_.change();
-      if (plan_.restores_disk) disk_faults_.step();
+      if (is_first && plan_.restores_disk) disk_faults_.step();
       if (world_.faulty && (!changes || world_.chance(500))) fault();
       world_.run_until(world_.now() + Milliseconds(world_.draw(100, 1'200)));
     }
@@ -168,6 +178,15 @@ class Run {
     heal();
   }
 
+  // The last phases each lose a node or its clock, which a cluster that has shrunk cannot survive.
+  void restore_redundancy() {
+    await_members();
+    for (int added = 0; !world_.failed() && operator_.add_redundancy(); ++added) {
+      if (added == 4) return world_.violation("a group does not grow to three voters");
+      await_members("after a node was added, ");
+    }
+  }
+
   // A lost disk and a crash, with no traffic and no later fault that could end a stall by chance.
   void replace_disk_while_idle() {
     workload_.rest(true);
@@ -177,6 +196,7 @@ class Run {
     await_members();
     if (world_.failed()) return;
     const NodeId lost = any();
+    ++world_.tally["disk replaced in an idle cluster"];
     operator_.replace_disk(lost);
     const std::uint64_t crashes = world_.draw(0, 2);
     if (crashes != 0) cluster_.victims.after_install = lost;
@@ -187,7 +207,8 @@ class Run {
 
   void drill_failover() {
     workload_.rest(true);
-    drills_.run(*plan_.drill);
+    constexpr auto last = std::to_underlying(Drill::paused_queue);
+    drills_.run(plan_.drill ? *plan_.drill : static_cast<Drill>(world_.draw(0, last)));
     if (!world_.failed()) await_members("after a failover drill, ");
   }
 
@@ -419,6 +440,9 @@ class Run {
   void drain() {
     workload_.stop_publishing();
     workload_.drain();
+    // Each of these waits until no transaction is unfinished, including those of the other.
+    atomic_clients_.wind_down();
+    mqtt_clients_.wind_down();
     moving_queues_.finish();
     log_clients_.finish();
     compacted_topic_.finish();
@@ -514,7 +538,7 @@ class Run {
   AtomicClients atomic_clients_{cluster_};
   MqttClients mqtt_clients_{cluster_};
   FailoverDrills drills_{cluster_};
-  Operator operator_{cluster_};
+  Operator operator_{cluster_, plan_.restores_disk};
   DiskFaults disk_faults_{cluster_};
   StalledDisk stalled_disk_{cluster_};
   HangingReads hanging_reads_{cluster_};

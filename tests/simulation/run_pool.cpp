@@ -12,6 +12,7 @@
 #include <sstream>
 
 #include "broker/base/check.h"
+#include "tests/simulation/mixed_features.h"
 #include "tests/simulation/mutation.h"
 
 namespace warren::simulation {
@@ -22,7 +23,10 @@ namespace {
 [[noreturn]] void run_in_child(const Job& job, std::FILE* out) {
   mutation = job.mutation;
   const Plan plan = job.profile != nullptr ? job.profile->plan : mixed_plan(job.seed);
-  const RunResult result = run(job.seed, job.calm ? calm_plan(plan) : plan, job.trace);
+  RunResult result = run(job.seed, job.calm ? calm_plan(plan) : plan, job.trace);
+  if (job.profile == nullptr)
+    for (const std::string& pair : reached_pairs(job.seed, result.tally))
+      ++result.tally[pair];
   for (const auto& [name, count] : result.tally)
     fmt::print(out, "{} {}\n", count, name);
   if (!result.violations.empty()) fmt::print(out, "!{}", result.violations.front());

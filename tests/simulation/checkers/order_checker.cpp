@@ -4,15 +4,12 @@
 
 #include <cstdint>
 
-#include "tests/simulation/clients/queue_kinds.h"
-
 namespace warren::simulation {
 
 void OrderChecker::on_entry(GroupId group, EntryIndex entry,
                             const queue_group::EntryContents& contents) {
   for (std::uint32_t slot = 0; slot < contents.messages.size(); ++slot)
-    if (const auto key = contents.messages[slot].routing_key; key != published_key)
-      routing_keys_.try_emplace({group, {entry, Slot(slot)}}, key);
+    routing_keys_.try_emplace({group, {entry, Slot(slot)}}, contents.messages[slot].routing_key);
 }
 
 void OrderChecker::on_handout(GroupId group, const queue::Machine& machine,

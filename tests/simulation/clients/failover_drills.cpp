@@ -270,6 +270,7 @@ bool FailoverDrills::declare(const catalog::Arguments& arguments, bool auto_dele
   std::erase(followers_, status.leader);
   if (followers_.size() < 2) return false;
   ++world_.tally[name_];
+  ++world_.tally["drill"];
   return true;
 }
 
@@ -361,11 +362,12 @@ void FailoverDrills::hand_over() {
 }
 
 void FailoverDrills::restart_all() {
-  for (NodeId node(1); node.value <= cluster_.size(); ++node)
+  const std::vector<NodeId> nodes = cluster_.serving();
+  for (const NodeId node : nodes)
     crash(node);
   for (NodeId node(1); node.value <= cluster_.size(); ++node)
     cluster_.start(node);
-  expect(wait_until(30s, [&] { return cluster_.serving().size() == cluster_.size(); }),
+  expect(wait_until(30s, [&] { return cluster_.serving().size() >= nodes.size(); }),
          "the restarted nodes do not serve");
 }
 

@@ -7,17 +7,16 @@
 
 namespace warren::simulation {
 
-void MqttClients::add_subscribers() {
+void MqttClients::start_subscribers() {
+  is_running_ = true;
   for (std::size_t number = 0; number < 4; ++number)
-    subscribers_.emplace_back(cluster_, number);
+    step(subscribers_.emplace_back(cluster_, number));
 }
 
-void MqttClients::start() {
+void MqttClients::start_devices() {
   is_running_ = true;
   for (std::size_t number = 0; number < 4; ++number)
     step(devices_.emplace_back(cluster_, checker_, targets_, number));
-  for (MqttSubscriber& subscriber : subscribers_)
-    step(subscriber);
   step_late_writer();
 }
 

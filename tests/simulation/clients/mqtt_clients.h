@@ -19,9 +19,8 @@ class MqttClients final : private service::GroupSink {
  public:
   explicit MqttClients(Cluster& cluster) : cluster_(cluster), world_(cluster.world) {}
 
-  // Call it before start().
-  void add_subscribers();
-  void start();
+  void start_subscribers();
+  void start_devices();
   // They only finish what they have begun.
   void wind_down() { is_finishing_ = true; }
   // Runs the world until all exchanges and wills are finished, and checks the queues.

@@ -25,10 +25,11 @@ proto::RegisterRequest request_of(NodeId node, DiskId disk) {
 
 }  // namespace
 
-Operator::Operator(Cluster& cluster)
+Operator::Operator(Cluster& cluster, bool restores_disk)
     : cluster_(cluster),
       world_(cluster.world),
-      loses_disks_(cluster.size() >= 3 && world_.chance(500)) {
+      loses_disks_(!restores_disk && cluster.size() >= 3 && world_.chance(500)),
+      keeps_three_voters_(loses_disks_ || restores_disk) {
   look();
 }
 
@@ -121,7 +122,7 @@ bool Operator::may_shrink() const {
   const auto stays = [this](const catalog::NodeInfo& node) {
     return !node.leaving && !told_to_leave_.contains(node.id) && node.description;
   };
-  return std::ranges::count_if(roster_.nodes, stays) > (loses_disks_ ? 3 : 1);
+  return std::ranges::count_if(roster_.nodes, stays) > (keeps_three_voters_ ? 3 : 1);
 }
 
 // One at a time, as a group of three survives it.
@@ -134,6 +135,15 @@ bool Operator::may_lose_disk() {
 void Operator::lose_disk(NodeId node) {
   lost_disk_ = roster_.node(node)->disk;
   cluster_.retire(node);
+}
+
+bool Operator::add_redundancy() {
+  const auto is_small = [](const catalog::GroupInfo& group) {
+    return cluster::configuration_of(group.desired).voters.size() < 3;
+  };
+  if (std::ranges::none_of(roster_.groups, is_small)) return false;
+  join(NodeId(cluster_.size() + 1));
+  return true;
 }
 
 void Operator::replace_disk(NodeId node) {
@@ -206,7 +216,7 @@ void Operator::change() {
   if (what == 7 && cluster_.up(node) && roster_.replicas_on(node) > 0)
     world_.tally["leave cancelled"] += told_to_leave_.erase(node);
   if (what == 8) steer(Steering::add_member, "add_member");
-  if (what == 9 && !loses_disks_) steer(Steering::delete_member, "delete_member");
+  if (what == 9 && !keeps_three_voters_) steer(Steering::delete_member, "delete_member");
   if (what == 10) steer(Steering::lead, "transfer_leadership");
   if (what == 11) steer(Steering::rebalance, "rebalance");
   if (what == 12 && cluster_.up(node)) {

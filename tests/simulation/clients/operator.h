@@ -14,9 +14,13 @@ namespace warren::simulation {
 
 class Operator {
  public:
-  explicit Operator(Cluster& cluster);
+  // With `restores_disk`, it loses no disk itself: a group of three survives only one such fault.
+  Operator(Cluster& cluster, bool restores_disk);
 
   void change();
+  // Adds a node if a group has fewer than three voters, and otherwise returns false.
+  // REQUIRES: unfinished() is empty.
+  bool add_redundancy();
   // REQUIRES: every group has three voters or more, and none of them is a lost disk.
   void replace_disk(NodeId node);
   // As replace_disk(), but old requests of the lost disk keep arriving while the new one registers.
@@ -48,7 +52,7 @@ class Operator {
 
   Cluster& cluster_;
   World& world_;
-  const bool loses_disks_;            // then every group keeps three voters
+  const bool loses_disks_, keeps_three_voters_;
   catalog::Roster roster_;            // the newest that any node has had
   std::map<NodeId, DiskId> joining_;  // with an empty disk
   std::set<NodeId> told_to_leave_;

@@ -27,7 +27,7 @@ enum class QueueKind : std::uint8_t {
   fills,          // rejects as well, and nobody takes anything before the drain
   selective,      // one consumer wants the even messages, the other the odd ones
   prepares,       // some are published prepared
-  // Only profiles name these two.
+  // Only profiles and Plan::order_keys add these two.
   ordered = 17,  // by routing key, with a length limit and a disconnected timeout
   ordered_retries,
 };

@@ -55,6 +55,7 @@ void StalledDisk::bind(Process& process, int number) {
   definitions.define(binding, [this, &definitions](const Result<catalog::Outcome>& outcome) {
     if (!outcome || outcome->error) return;
     ++answered_;
+    ++world_.tally["bound beside a stalled disk"];
     cluster_.on_bound(outcome->index, definitions.catalog());
   });
   for (const BootTime limit = world_.now() + slowest_binding;

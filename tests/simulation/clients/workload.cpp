@@ -22,10 +22,13 @@ Workload::Workload(Cluster& cluster, const Plan& plan)
   cluster.users = this;
   if (kinds_.empty()) kinds_.resize(world_.draw(2, 5));
   if (!plan.queues.empty()) return;
-  has_history_ = world_.chance(300);
   std::uint64_t next_kind = world_.draw(0, queue_kinds - 1);
   for (QueueKind& kind : kinds_)
     kind = static_cast<QueueKind>(next_kind++ % queue_kinds);
+  if (plan.idles && std::ranges::none_of(kinds_, keeps_until_its_time))
+    kinds_.push_back(QueueKind::plain);
+  if (plan.order_keys)
+    kinds_.push_back(world_.chance(500) ? QueueKind::ordered : QueueKind::ordered_retries);
 }
 
 void Workload::start() {
