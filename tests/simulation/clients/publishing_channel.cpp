@@ -126,6 +126,11 @@ class PublishingChannel::Connection final : private PublisherSinks {
         },
         std::move(committer));
   }
+  void roll_back() {
+    if (channel_.is_transactional()) return expect(channel_.roll_back());
+    std::exchange(enlisting_, nullptr)->roll_back();
+    transactions_.pop_back();
+  }
 
  private:
   service::Client& entered_client() {
@@ -230,6 +235,10 @@ void PublishingChannel::begin_transaction() {
 
 void PublishingChannel::commit(service::OnCommit done, Committer committer) {
   connection()->commit(std::move(done), std::move(committer));
+}
+
+void PublishingChannel::roll_back() {
+  connection()->roll_back();
 }
 
 }  // namespace warren::simulation

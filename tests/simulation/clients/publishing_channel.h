@@ -66,6 +66,7 @@ class PublishingChannel {
   void begin_transaction();
   // `done` may never run if the channel ends. Only begin_transaction() allows a committer.
   void commit(service::OnCommit done, Committer committer = nullptr);
+  void roll_back();
 
  private:
   class Connection;

@@ -156,7 +156,10 @@ void MovingClient::publish() {
   } else if (choice < 39) {
     get(second);
   } else if (choice < (transaction_ == TransactionState::open ? 85 : 50)) {
-    if (transaction_ != TransactionState::committing) publish_in_transaction();
+    std::vector queues{first, second, queue_of(counting)};
+    std::swap(queues.front(), queues[world_.draw(0, 2)]);
+    queues.resize(world_.chance(300) ? 2 : 1);
+    publish_in_transaction(queues, world_.chance(200));
   } else {
     constexpr std::array kinds{deduplicating, priorities, single_active,
                                counting,      ordered,    expiring};
@@ -169,31 +172,61 @@ void MovingClient::finish_publishing() {
   if (transaction_ == TransactionState::open) commit(std::nullopt);
 }
 
-// The turn's batch then names both groups for the queue. A message to another queue comes first, so
-// that the batch may begin with the new group.
 void MovingClient::publish_around_move(Process& process) {
   using enum MovingKind;
-  if (process.node() != session_.node || !is_alive() || upload_) return;
+  if (process.node() != session_.node || !is_alive()) return;
   const auto next = process.newest_catalog();
   if (std::exchange(announced_, next->index()) == next->index()) return;
-  constexpr std::array kinds{deduplicating, single_active, ordered, expiring};
-  for (const MovingKind kind : kinds) {
+  for (const MovingKind kind : {deduplicating, single_active, ordered, priorities, counting}) {
     const QueueId queue = queue_of(kind);
-    if (next->queue(queue)->group == process.catalog(key_).queue(queue)->group) continue;
-    publish_to({queue_of(kinds[world_.draw(0, kinds.size() - 1)])});
-    publish_to({queue});
-    process.reactor(key_).post([this, queue] {
-      if (!channel_.is_ready() || upload_) return;
-      ++world_.tally["queue moved within a publisher's turn"];
-      publish_to({queue});
-    });
+    if (!is_alive() || next->queue(queue)->group == process.catalog(key_).queue(queue)->group)
+      continue;
+    if (kind == priorities || kind == counting)
+      transact_around_move(process, queue);
+    else if (!upload_)
+      batch_around_move(process, queue);
   }
+}
+
+// The turn's batch names both groups for the queue. A message to another queue comes first, so that
+// the batch may begin with the new group.
+void MovingClient::batch_around_move(Process& process, QueueId queue) {
+  publish_to({queue_of(MovingKind::expiring)});
+  publish_to({queue});
+  process.reactor(key_).post([this, queue] {
+    if (!channel_.is_ready() || upload_) return;
+    ++world_.tally["queue moved within a publisher's turn"];
+    publish_to({queue});
+  });
+}
+
+// The transaction is committed after the source has sent the queue's last state, or is rolled back
+// while its parts are held, or names both groups for the queue.
+void MovingClient::transact_around_move(Process& process, QueueId queue) {
+  if (transaction_ == TransactionState::open && commits_.back().has_upload && world_.chance(700)) {
+    publish_in_transaction({queue}, false);
+    return commit(std::nullopt);
+  }
+  const auto publish_some = [this, queue] {
+    for (std::uint64_t left = world_.draw(1, 2); left > 0; --left)
+      publish_in_transaction({queue}, world_.chance(300));
+  };
+  publish_some();
+  if (transaction_ == TransactionState::open && world_.chance(200)) return roll_back();
+  process.reactor(key_).post(publish_some);
+}
+
+void MovingClient::roll_back() {
+  if (commits_.back().has_upload) ++world_.tally["large message rolled back during a switch"];
+  commits_.back().told = service::CommitState::rolled_back;
+  transaction_ = TransactionState::none;
+  transaction_channel_.roll_back();
 }
 
 // Each transaction counts as a publisher of its own. Its messages have the same priority, so that
 // they must keep their order.
-void MovingClient::publish_in_transaction() {
-  using enum MovingKind;
+void MovingClient::publish_in_transaction(const std::vector<QueueId>& queues, bool is_large) {
+  if (!is_alive() || transaction_ == TransactionState::committing) return;
   if (std::exchange(transaction_, TransactionState::open) == TransactionState::none) {
     commits_.push_back({publisher_ + (++last_number_ << 24)});
     if (!uses_tx_commit_) transaction_channel_.begin_transaction();
@@ -201,16 +234,13 @@ void MovingClient::publish_in_transaction() {
   Commit& open = commits_.back();
   const Key key{open.publisher, (open.messages.size() + 1) * (highest_priority + 1)};
   checker_.on_published(key, {});
-  std::vector queues{queue_of(priorities), queue_of(counting), queue_of(deduplicating)};
-  std::swap(queues.front(), queues[world_.draw(0, 2)]);
-  queues.resize(world_.draw(1, 2));
   for (const QueueId queue : queues) {
     const GroupId group = cluster_.process(session_.node)->catalog(key_).queue(queue)->group;
     if (open.groups.try_emplace(queue, group).first->second != group)
       ++world_.tally["queue moved within a transaction"];
     open.messages.emplace_back(key, queue);
   }
-  if (world_.chance(800)) return transaction_channel_.publish(make(key, queues));
+  if (!is_large) return transaction_channel_.publish(make(key, queues));
   open.has_upload = true;
   transaction_channel_.begin_upload(make(key, queues));
   for (std::uint64_t part = 0; part < 2; ++part)

@@ -71,8 +71,11 @@ class MovingClient final : private service::GroupSink {
   void publish_to(const std::vector<QueueId>& queues);
   void publish_delayed();
   void continue_upload();
-  void publish_in_transaction();
+  void batch_around_move(Process& process, QueueId queue);
+  void transact_around_move(Process& process, QueueId queue);
+  void publish_in_transaction(const std::vector<QueueId>& queues, bool is_large);
   void commit(const std::optional<queue::Delivery>& acknowledged);
+  void roll_back();
   void take(queue::Delivery delivery);
   void fetch(std::uint64_t number, Holding& holding);
 

@@ -131,6 +131,14 @@ void MovingQueues::operator_step() {
   const std::string name = kind == moving_kinds ? doomed_queue_name : moving_name(kind);
   const GroupId target(static_cast<std::uint32_t>(world_.draw(1, cluster_.groups)));
   define_blindly(*process, 0, catalog::MoveQueue{"/", name, target});
+  // The queues of the transactions also move together, so that their switches overlap.
+  if (world_.chance(200))
+    for (const auto other :
+         {MovingKind::deduplicating, MovingKind::priorities, MovingKind::counting}) {
+      const GroupId group(static_cast<std::uint32_t>(world_.draw(1, cluster_.groups)));
+      define_blindly(*process, 0,
+                     catalog::MoveQueue{"/", moving_name(std::to_underlying(other)), group});
+    }
   if (!world_.chance(150)) return;
   world_.after_us(world_.draw(0, 60'000), [this, name] {
     if (Process* other = any_process()) define_blindly(*other, 0, catalog::CancelMove{"/", name});
