@@ -18,6 +18,19 @@ bool leader_knows(Process& leader, GroupId group, raft::MemberId member, raft::I
 
 }  // namespace
 
+bool has_unreported_restore(Cluster& cluster) {
+  for (NodeId node(1); node.value <= cluster.size(); ++node) {
+    Machine& machine = cluster.machine(node);
+    if (!machine.lost_writes || !machine.member) continue;
+    for (NodeId other(1); other.value <= cluster.size(); ++other)
+      if (const auto known = cluster.machine(other).history.peer(node.value);
+          known && known->disk == machine.member.disk &&
+          storage::is_behind(machine.history.records().runs, known->position))
+        return true;
+  }
+  return false;
+}
+
 void DiskFaults::step() {
   if (done_) return;
   // The node may have left the cluster since.

@@ -12,6 +12,10 @@
 
 namespace warren::simulation {
 
+// Whether some node remembers writes that another has lost, and has yet to tell it so. No new node
+// may start meanwhile: it remembers nothing, so the restored node would take part undetected.
+bool has_unreported_restore(Cluster& cluster);
+
 class DiskFaults {
  public:
   explicit DiskFaults(Cluster& cluster) : cluster_(cluster), world_(cluster.world) {}

@@ -24,7 +24,6 @@ namespace {
 constexpr std::string_view usage = R"(Options:
   --seed N, --seeds A..B  The seeds to run. The default is 1..20.
   --new-seeds COUNT       Run that many seeds from a random start.
-  --every N               Run only every Nth seed of the range.
   --with FEATURE          Run only the seeds that draw that feature. It can be repeated.
   --profile NAME          Use that profile instead of the mixed plan.
   --case NAME             Use the profile that aims at that rare case.
@@ -40,7 +39,7 @@ constexpr std::string_view usage = R"(Options:
 
 struct Options {
   std::string_view program;
-  std::uint64_t first = 1, last = 20, every = 1;
+  std::uint64_t first = 1, last = 20;
   Job job;  // for every seed
   Features required;
   std::string_view rare_case;
@@ -82,7 +81,6 @@ bool parse_value(std::string_view name, std::string_view value, Options& options
     return parse_number(value, options.first) && parse_number(value, options.last);
   if (name == "--seeds") return parse_range(value, options);
   if (name == "--new-seeds") return draw_range(value, options);
-  if (name == "--every") return parse_number(value, options.every) && options.every > 0;
   if (name == "--with") return require_feature(value, options);
   if (name == "--attempts") return parse_number(value, options.attempts);
   if (name == "--jobs") return parse_number(value, options.processes) && options.processes > 0;
@@ -117,9 +115,9 @@ std::optional<Options> parse_options(int argc, char** argv) {
 }
 
 std::vector<Job> jobs_of_range(const Options& options) {
-  std::vector<Job> jobs((options.last - options.first) / options.every + 1, options.job);
+  std::vector<Job> jobs(options.last - options.first + 1, options.job);
   for (std::size_t i = 0; i < jobs.size(); ++i)
-    jobs[i].seed = options.first + i * options.every;
+    jobs[i].seed = options.first + i;
   for (const Feature* feature : options.required)
     std::erase_if(jobs, [feature](const Job& job) {
       return std::ranges::count(features_of(job.seed), feature) == 0;

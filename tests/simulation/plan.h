@@ -84,7 +84,7 @@ struct Plan {
   bool forces_recovery = false;  // after the storm; a shorter storm follows
   bool restores_disk = false;
   bool hangs_reads = false;  // in the storm, and again at the end
-  bool publishes_while_healing = false;
+  Milliseconds load_while_healing{0};
   Scenario scenario = Scenario::none;
 
   // After the queues are drained.

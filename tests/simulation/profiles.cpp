@@ -323,7 +323,8 @@ Profiles move_profiles() {
   return {{"calm_moves",
            calm,
            {"queue moved without faults", "queue moved within a publisher's turn",
-            "queue moved within a transaction", "large message committed during two switches"}},
+            "queue moved within a transaction", "large message committed during two switches",
+            "large message rolled back during a switch"}},
           {"moves",
            stormy,
            {"queue moved", "queue moved with unacknowledged messages", "switch aborted",
@@ -444,8 +445,8 @@ const Profile* profile_of_case(std::string_view rare_case) {
 }
 
 Plan mixed_plan(std::uint64_t seed) {
-  Plan plan{.warm_up = 4s, .storm = std::nullopt, .faults = mixed_faults()};
-  plan.publishes_while_healing = true;
+  Plan plan{.warm_up = 3s, .storm = std::nullopt, .faults = mixed_faults()};
+  plan.load_while_healing = 3s;
   for (const Feature* feature : features_of(seed))
     plan.*feature->flag = true;
   if (plan.moves_queues) plan.groups = 3;

@@ -35,6 +35,9 @@ class Run {
     world_.trace = trace;
     world_.faulty = !plan.calm && plan.storm != 0ms;
     world_.calm = plan.calm;
+    // The small limit makes a busy disk count as stalled, and its leaders leave without a handover.
+    if (plan.calm)
+      cluster_.config.lanes.groups.raft.max_unsynced_bytes = raft::Config().max_unsynced_bytes;
     cluster_.stream_loss_per_mille = plan.stream_loss_per_mille;
     // A delivery that falls into a gap is requeued only when the stream ends, behind later ones.
     // The MQTT subscribers check a strict order, which relies on the transport's. That is the true
@@ -139,7 +142,7 @@ class Run {
       if (world_.faulty && (!changes || world_.chance(500))) fault();
       world_.run_until(world_.now() + Milliseconds(world_.draw(100, 1'200)));
     }
-    heal();
+    heal(is_first && plan_.forces_recovery);
   }
 
   void play_scenario() {
@@ -390,16 +393,20 @@ class Run {
                                              [](auto*) {});
   }
 
-  void heal() {
+  // The atomic and the MQTT clients stop together, because each kind waits at its end until no
+  // transaction is unfinished.
+  void wind_down() {
+    workload_.stop_publishing();
+    atomic_clients_.wind_down();
+    mqtt_clients_.wind_down();
+  }
+
+  void heal(bool expects_storm = false) {
     if (world_.failed()) return;
     world_.note("heals");
     world_.mend_all();
     world_.faulty = false;
-    if (!plan_.publishes_while_healing) {
-      workload_.stop_publishing();
-      atomic_clients_.wind_down();
-      mqtt_clients_.wind_down();
-    }
+    if (!expects_storm) world_.after(plan_.load_while_healing, [this] { wind_down(); });
     start_all();
     // Late ends of old faults must find nothing to do.
     world_.run_until(world_.now() + 7s);
@@ -438,11 +445,8 @@ class Run {
 
   // As long as something moves: a single consumer of a full queue takes its time.
   void drain() {
-    workload_.stop_publishing();
+    wind_down();
     workload_.drain();
-    // Each of these waits until no transaction is unfinished, including those of the other.
-    atomic_clients_.wind_down();
-    mqtt_clients_.wind_down();
     moving_queues_.finish();
     log_clients_.finish();
     compacted_topic_.finish();

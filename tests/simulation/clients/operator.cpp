@@ -8,6 +8,7 @@
 #include "broker/cluster/placement/forced_recovery.h"
 #include "broker/cluster/placement/membership.h"
 #include "broker/cluster/placement/planner.h"
+#include "tests/simulation/disk_faults.h"
 
 namespace warren::simulation {
 
@@ -99,6 +100,7 @@ void Operator::look() {
     const auto [node, disk] = item;
     const catalog::MemberAssignment* seat = roster_.groups.front().member_on(disk);
     if (seat != nullptr) {
+      if (has_unreported_restore(cluster_)) return false;
       cluster_.claimants.erase(node);
       cluster_.start_empty(cluster::member_of(*seat));
     } else if (roster_.node(node) != nullptr) {
