@@ -56,7 +56,7 @@ void HistoryChecker::on_bound(std::uint64_t number) {
           fmt::format("history {}: offset {} is missing in bind {}, which is given "
                       "what is below {}",
                       bind.queue, one, number, end));
-  ++world_.tally["history given"];
+  if (!bind.given.empty()) ++world_.tally["history given"];
 }
 
 }  // namespace warren::simulation

@@ -34,7 +34,7 @@ void Preparers::add(QueueId queue) {
 
 void Preparers::step(Client& client) {
   if (!client.channel.is_open()) client.channel = PublishingChannel(cluster_);
-  if (client.channel.is_ready() && !client.channel.name_of(client.queue).empty()) {
+  if (client.channel.is_ready() && client.channel.knows(client.queue)) {
     if (!stopped_) prepare(client);
     for (const Key& key : std::exchange(undecided_, {}))
       decide(client, key);

@@ -43,7 +43,7 @@ std::vector<QueueId> Publishers::draw_queues(const Client& client) {
   std::size_t number = 0;
   for (const auto& [queue, group] : queues_)
     if ((is_for_all ? cluster_.checkers.kind_of(queue) != history_kind : number++ == only) &&
-        !client.channel.name_of(queue).empty())
+        client.channel.knows(queue))
       drawn.push_back(queue);
   return drawn;
 }
@@ -78,7 +78,7 @@ void Publishers::publish_new(Client& client) {
 
 // Any channel may do this: the queue has the message already, or takes it now.
 void Publishers::publish_again(Client& client) {
-  if (client.channel.name_of(to_repeat_.front().queues.front()).empty()) return;
+  if (!client.channel.knows(to_repeat_.front().queues.front())) return;
   const Addressed message = std::move(to_repeat_.front());
   to_repeat_.pop_front();
   ++world_.tally["published again"];

@@ -204,6 +204,10 @@ void PublishingChannel::close() {
   if (is_open()) connection()->close();
 }
 
+bool PublishingChannel::knows(QueueId queue) const {
+  return connection()->catalog().queue(queue) != nullptr;
+}
+
 std::string PublishingChannel::name_of(QueueId queue) const {
   const catalog::QueueInfo* info = connection()->catalog().queue(queue);
   return info == nullptr ? std::string() : info->name;

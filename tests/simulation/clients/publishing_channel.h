@@ -51,7 +51,9 @@ class PublishingChannel {
   bool is_ready() const;
   void close();
 
-  // The remaining functions REQUIRE is_open(). The queue's name is empty if the node lacks it.
+  // The remaining functions REQUIRE is_open().
+  bool knows(QueueId queue) const;
+  // Empty if the queue is unknown or hidden.
   std::string name_of(QueueId queue) const;
   // Without `done` no confirm is requested. REQUIRES: no `done` within a transaction.
   void publish(Publication message, OnResult done = nullptr);
