@@ -64,6 +64,7 @@ struct Plan {
   bool order_keys = false;   // adds such a queue to the drawn ones
   bool link_credit = false;  // for most consumers, instead of a prefetch count
   bool only_gets = false;
+  bool pushes_streams = false;  // they have a compaction key, so their readers do not pull
   bool retained_messages = false;
   bool edits_messages = false;  // see QueueEditor
   bool moves_queues = false;    // see MovingQueues. REQUIRES: two groups

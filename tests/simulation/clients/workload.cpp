@@ -51,6 +51,8 @@ void Workload::declare(std::uint32_t number) {
   declare.durable = true;
   const QueueKind kind = kinds_[number];
   declare.arguments = arguments_of(kind, fmt::format("q{}", (number + 1) % kinds_.size()));
+  if (plan_.pushes_streams && kind == QueueKind::stream)
+    declare.arguments.push_back({"x-compaction-key", "longstr", "absent"});
   declare.node = nodes[number % nodes.size()];
   declare.incarnation = process->incarnation();
   declaring_[number] = declare.node;
@@ -305,7 +307,8 @@ void Workload::receive(std::uint64_t channel, GroupId group, queue::Delivery del
     if (Process* leader = cluster_.leader_of(group)) {
       const Term term(leader->status(group)->term.value);
       if (const Term before = std::exchange(consumer->read_in, term); before && before != term)
-        ++world_.tally["reader continues with a new leader"];
+        ++world_.tally[plan_.pushes_streams ? "new leader pushes to a reader"
+                                            : "reader continues with a new leader"];
     }
     cluster_.checkers.streams.on_read(channel, *delivery.offset);
   }
