@@ -77,6 +77,8 @@ class RabbitMQ:
             # Erlang starts an epmd of its own whenever none answers: it would race with the test's,
             # outlive the test and keep the port from the next.
             "ERL_AFLAGS": "-start_epmd false",
+            # With Erlang's busy waiting, one command can take over a minute on busy cores.
+            "RABBITMQ_CTL_ERL_ARGS": "+sbwt none +sbwtdcpu none +sbwtdio none",
             "RABBITMQ_NODENAME": f"differential{self.port}@localhost",
             "RABBITMQ_DIST_PORT": distribution, "RABBITMQ_MNESIA_BASE": str(self.data / "mnesia"),
             "RABBITMQ_LOG_BASE": str(self.data / "log"),
@@ -85,7 +87,7 @@ class RabbitMQ:
             "RABBITMQ_ADVANCED_CONFIG_FILE": str(self.data / "none"),
             "RABBITMQ_CONF_ENV_FILE": str(self.data / "environment"),
             "RABBITMQ_ENABLED_PLUGINS_FILE": str(self.data / "plugins"),
-            "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "+S 2:2 +sbwt none",
+            "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "+S 2:2 +sbwt none +sbwtdcpu none +sbwtdio none",
         }
 
     def start(self):

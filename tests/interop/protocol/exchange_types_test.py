@@ -5,7 +5,7 @@ import collections
 import pika
 import pytest
 
-from queue_helpers import fresh
+from queue_helpers import fresh, ready, timed_arrivals
 from warren_cluster import wait_until
 
 NODES = (1, 2, 3)
@@ -22,19 +22,22 @@ def declare(channel, exchange, queues, arguments=None):
 
 def publish(channel, exchange, messages):
     """(routing key, properties) of each; the body is its number, and each must be routed."""
-    channel.confirm_delivery()
-    for number, (key, properties) in enumerate(messages):
-        channel.basic_publish(exchange, key, str(number), properties, mandatory=True)
+    returned = []
+    with channel.connection.channel() as own:  # its close waits until all are stored
+        own.add_on_return_callback(lambda *message: returned.append(message))
+        for number, (key, properties) in enumerate(messages):
+            own.basic_publish(exchange, key, str(number), properties, mandatory=True)
+        own.exchange_declare(exchange, passive=True)  # its reply follows the returns
+        own.connection.process_data_events()
+    if returned:
+        raise pika.exceptions.UnroutableError(returned)
 
 
 def where(channel, queues):
     """Which queue each message is in, by its number."""
     found = {}
     for queue in queues:
-        while True:
-            method, _, body = channel.basic_get(queue, auto_ack=True)
-            if method is None:
-                break
+        for body, _, _ in timed_arrivals(channel, queue, ready(channel, queue), header=""):
             assert int(body) not in found, "a message is in two queues"
             found[int(body)] = queue
     return found

@@ -60,9 +60,9 @@ def test_a_long_history_comes_in_many_pages(make, connect):
     threads = []
     for start in range(4):
         def publish(channel=connect(1).channel(), start=start):
-            channel.confirm_delivery()
             for i in range(start, 4000, 4):
                 channel.basic_publish(history.name, "", f"{i:08d}" + "x" * 500)
+            channel.close()  # waits until all are stored
         threads.append(threading.Thread(target=publish))
     for thread in threads:
         thread.start()
