@@ -129,6 +129,7 @@ def kill_the_workers_node(cluster, kills):
         assert not faults()
 
 
+@pytest.mark.slow
 def test_a_kill_tears_no_transaction_on_one_node():
     with running(1) as cluster:
         kill_the_workers_node(cluster, kills=5)

@@ -15,7 +15,7 @@ foreach(name bad_input alarms memory_budget)
   warren_test(interop_${name} PYTEST overload/${name}_test.py PROPERTIES COST 150)
 endforeach()
 warren_test(interop_slow_consumers PYTEST overload/overload_test.py -k consumer
-  ENV WARREN_TEST_OVERLOAD_SECONDS=4 PROPERTIES RESOURCE_LOCK disk)
+  ENV WARREN_TEST_OVERLOAD_SECONDS=4 PROPERTIES RESOURCE_LOCK disk COST 150)
 
 # The clients in Python need nothing but the tests' own environment.
 warren_test(interop_clients SCRIPT clients/run.py pika aio-pika kombu celery PROPERTIES COST 150)

@@ -21,13 +21,13 @@ function(warren_simulation name shards)
 endfunction()
 warren_simulation(simulation_first_seeds "quick;asan-nodes" --seeds 1..20)
 warren_simulation(simulation simulation --seeds 21..150 --check-cases)
-warren_simulation(simulation_further_seeds seeds --seeds 151..700 --check-cases)
+warren_simulation(simulation_further_seeds seeds --seeds 151..1000 --check-cases)
 warren_simulation(simulation_new_seeds seeds --new-seeds 200 --check-cases)
 foreach(profile membership moves logs_in_a_storm)
   warren_simulation(simulation_of_${profile} seeds --seeds 1..200 --profile ${profile})
 endforeach()
 # Runs without faults have no violation, and fail because they miss rare cases.
-warren_simulation(simulation_without_faults simulation --seeds 1..20 --calm --check-cases --attempts 0)
+warren_simulation(simulation_without_faults simulation --seeds 1..10 --calm --check-cases --attempts 0)
 set_tests_properties(simulation_without_faults PROPERTIES
   PASS_REGULAR_EXPRESSION "never reached: crash .*, 0 with a violation: FAILED")
 

@@ -45,6 +45,7 @@ def files(node, pattern):
     return set((node.data / "store").glob(pattern))
 
 
+@pytest.mark.slow
 def test_linked_blob_files_stay_readable_and_no_more_are_made(fleet, untested):
     (node,) = fleet.start(1, founders=1)
     publish(node, range(2 * BATCH))

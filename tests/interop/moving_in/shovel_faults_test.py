@@ -229,7 +229,8 @@ def stall(place: Place, shovels: int, messages: int, body: bytes) -> None:
 
 
 @pytest.mark.skipif(SANITIZED, reason="not applicable: a sanitizer multiplies the memory")
-@pytest.mark.parametrize(("shovels", "messages", "size"), [(24, 100, 100_000), (12, 1, 20 << 20)])
+@pytest.mark.parametrize(("shovels", "messages", "size"), [
+    (24, 100, 100_000), pytest.param(12, 1, 20 << 20, marks=pytest.mark.slow)])
 def test_stalled_shovels_share_one_budget(shovels: int, messages: int, size: int) -> None:
     body = bytes(range(250)) * (size // 250)
     with Node(PORT + 3) as own:

@@ -195,7 +195,7 @@ def test_open_transactions_all_commit(node):
     commit_open_transactions("q", 100 * SCALE)
 
 
-@pytest.mark.parametrize("size", (900_000, 3_000_000))
+@pytest.mark.parametrize("size", (900_000, pytest.param(3_000_000, marks=pytest.mark.slow)))
 def test_consumers_that_do_not_read_get_their_messages_later(node, size):
     with consumers_that_do_not_read("q", 150 * SCALE, size):
         time.sleep(3 * SCALE)  # not a wait: the length of the stall is the load

@@ -76,6 +76,7 @@ def check_readers(channel: Any, stream: str, between: int) -> None:
     assert Reader(channel.connection, stream, moment(between)).read(1, 10) == [(1, "after")]
 
 
+@pytest.mark.slow
 def test_a_single_node_follows_its_corrected_clock_also_after_a_restart(
         clocks: WrongClocks) -> None:
     with started(clocks, 1, -2 * HOUR) as cluster:

@@ -55,6 +55,7 @@ def test_as_many_as_its_length(make, connect, length):
     assert given(connect(2), history) == texts(range(150 - length, 150))
 
 
+@pytest.mark.slow
 def test_a_long_history_comes_in_many_pages(make, connect):
     history = make(3000)
     threads = []

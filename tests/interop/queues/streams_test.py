@@ -186,6 +186,7 @@ class Publisher(threading.Thread):
         self.join()
 
 
+@pytest.mark.slow
 def test_an_old_backlog_is_read_while_others_publish(cluster, declare, connect):
     channel, stream = declare()
     for i in range(3000):

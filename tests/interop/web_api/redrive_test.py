@@ -162,7 +162,7 @@ def test_warrenctl_sends_back_by_key_or_all(cluster, api, channel, name):
     assert [message[1].message_id for message in take_all(channel, name)] == ["1", "0", "2"]
 
 
-@pytest.mark.parametrize("victim", ["request", "leader"])
+@pytest.mark.parametrize("victim", [pytest.param("request", marks=pytest.mark.slow), "leader"])
 def test_nothing_is_lost_if_a_node_dies_meanwhile(cluster, apis, channel, name, victim):
     count, api = 10_000, apis[1]
     dead = declare(channel, name)
