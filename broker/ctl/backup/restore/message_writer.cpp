@@ -9,6 +9,7 @@
 
 #include "broker/base/at_most_once.h"
 #include "broker/base/utf8.h"
+#include "broker/ctl/progress.h"
 
 namespace warren::ctl::backup {
 
