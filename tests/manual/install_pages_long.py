@@ -1,6 +1,6 @@
 """Runs the commands of the installation pages: on a clean Debian 12, and in a container engine.
 
-It needs root, and is not part of tests/run: python -m pytest tests/manual/install_pages_long.py
+It needs root: python -m pytest tests/manual/install_pages_long.py
 With WARREN_TEST_ALL_BUILDS=1 it also runs the commands that compile everything again.
 """
 

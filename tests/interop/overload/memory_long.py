@@ -1,6 +1,6 @@
 """Paging, HTTP, configuration files, direct replies and shovels, each at ten times a size that
 exhausts a node without a memory budget. The node is capped as in memory_budget_test.py.
-ctest does not run this file, which needs about 8 GB of disk space:
+It needs about 8 GB of disk space:
 
     python -m pytest -rP tests/interop/overload/memory_long.py
 """
