@@ -32,8 +32,11 @@ warren_test(soak SCRIPT cluster/soak/soak.py --minutes 60 SHARDS soak)
 
 warren_test(survival_long SCRIPT cluster/survival.py --rounds 2 SHARDS faults)
 warren_test(survival_tls SCRIPT cluster/survival_short.py ENV WARREN_TEST_TLS=1 SHARDS faults)
-foreach(seconds 1 60 180)
-  warren_test(partitions_of_${seconds}_s SHARDS faults
+# With fewer than ten rounds, this fault is shortened.
+warren_test(still_disk_long SCRIPT cluster/survival.py --fault still_disk --rounds 10 SHARDS faults)
+
+foreach(seconds 1 60 600)
+  warren_test(partitions_of_${seconds}_s SHARDS partitions
     SCRIPT cluster/survival.py --fault cut_off --fault no_network --silence ${seconds})
 endforeach()
 

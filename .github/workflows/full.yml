@@ -15,8 +15,8 @@ jobs:
       fail-fast: false
       matrix:
         shard: [quick, codecs, simulation, analysis, suites, upgrades, variants, seeds, clients,
-                old-releases, migration, soak, timing-cluster, timing-clients, faults, members,
-                disks, overload, scale, streams, non-root, image, containers, packages,
+                old-releases, migration, soak, timing-cluster, timing-clients, faults, partitions,
+                members, disks, overload, scale, streams, non-root, image, containers, packages,
                 package-libraries, asan-units, asan-nodes, fuzz, tsan, no-unity, test-includes]
     runs-on: ${{ vars.FULL_TESTS_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 180
@@ -25,15 +25,14 @@ jobs:
         with:
           fetch-depth: 0  # the tests of mixed clusters build the last release
           persist-credentials: false
-      - uses: actions/cache@v4
+      # A cache for each shard would evict that of CI.
+      - uses: actions/cache/restore@v4
         with:
           path: |
             build/devcontainer/cache/ccache
             build/devcontainer/cache/warren
-          key: ccache-${{ matrix.shard }}-${{ github.sha }}
-          restore-keys: |
-            ccache-${{ matrix.shard }}-
-            ccache-tests-
+          key: ccache-tests-${{ github.sha }}
+          restore-keys: ccache-tests-
       - run: .devcontainer/run --privileged tests/run ${{ matrix.shard }}
       - uses: actions/upload-artifact@v4
         with:

@@ -27,5 +27,5 @@ jobs:
             build/devcontainer/cache/ccache
             build/devcontainer/cache/warren
           key: ccache-tests-${{ github.sha }}
-          restore-keys: ccache-
+          restore-keys: ccache-tests-
       - run: .devcontainer/run --privileged .ci/run

@@ -155,7 +155,7 @@ def test_the_full_run_continues_after_a_failed_shard_and_keeps_each_result(proje
     project.commit()
     done = project.run("full")
     assert done.returncode == 1 and done.stdout.endswith("Failed shards: first\n")
-    assert project.recorded() == {"last"}
+    assert project.recorded() == {"last"} and "Not recorded for a release: first\n" in done.stdout
     assert len(list(project.root.glob("build/results/*/*.xml"))) == 2
 
 

@@ -19,3 +19,11 @@ clean_commit() {
 
 # record_of COMMIT SHARD: the file that exists if the shard's last run on the commit has passed.
 record_of() { echo "build/passed/$1/$2"; }
+
+unrecorded_shards() {
+  local commit name
+  commit=$(clean_commit)
+  for name in $(names_in 'ci|full'); do
+    [[ -e $(record_of "$commit" "$name") ]] || echo "$name"
+  done
+}

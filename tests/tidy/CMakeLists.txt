@@ -19,10 +19,10 @@ warren_test(lint_cpp_changed SCRIPT lint.py cpp --changed ${build} SHARDS quick)
 warren_test(includes_changed SCRIPT includes.py ${build} SHARDS quick)
 
 unset(layer)
-warren_test(lint_cpp SCRIPT lint.py cpp ${build} SHARDS analysis PROPERTIES PROCESSORS 2 TIMEOUT 4500)
+warren_test(lint_cpp SCRIPT lint.py cpp ${build} SHARDS analysis PROPERTIES PROCESSORS 2)
 # In CI's fresh clone, nothing differs from the upstream branch.
 warren_test(includes_recent SCRIPT includes.py --hours 6 ${build} SHARDS analysis
-  PROPERTIES PROCESSORS 2 TIMEOUT 4500)
+  PROPERTIES PROCESSORS 2)
 warren_test(includes_of_tests SCRIPT includes.py --below=tests ${build} SHARDS test-includes)
 foreach(name quick tidy analysis test-includes)
   add_dependencies(for-${name} proto_sources)

@@ -37,7 +37,8 @@ def main() -> int:
     parser.add_argument("--build", type=pathlib.Path, default=lint.ROOT / "build/release",
                         help="where compile_commands.json is")
     parser.add_argument("--hours", type=int, default=0,
-                        help="also the files of the commits within this time before HEAD")
+                        help="also the files of the commits within this time before HEAD, and of "
+                             "all commits since the last such check that passed")
     parser.add_argument("--below", metavar="FOLDER", help="all its files, changed or not")
     options = parser.parse_args()
     changed = project_files.changed_files(lint.ROOT)
@@ -47,8 +48,12 @@ def main() -> int:
     if changed is None:
         print("SKIPPED: not applicable outside a git checkout, where no change is known")
         return lint.SKIPPED
+    last_pass = lint.cache() / "includes-commit"
     if options.hours:
         changed |= project_files.recently_committed(lint.ROOT, options.hours)
+        if last_pass.exists():
+            changed.update(project_files.git(lint.ROOT, "diff", "--name-only",
+                                             last_pass.read_text(), "--") or ())
     # A source includes its own header first, and so checks that too.
     changed -= {path.removesuffix("cpp") + "h" for path in changed if path.endswith(".cpp")}
     paths = [lint.ROOT / path for path in sorted(changed)
@@ -57,6 +62,9 @@ def main() -> int:
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         errors = [text for text in pool.map(lambda path: errors_of(path, flags), paths) if text]
     print(*errors, f"{len(paths) - len(errors)} of {len(paths)} files compile alone.", sep="")
+    if options.hours and not errors:
+        last_pass.parent.mkdir(parents=True, exist_ok=True)
+        last_pass.write_text("".join(project_files.git(lint.ROOT, "rev-parse", "HEAD") or ()))
     return 1 if errors else 0
 
 
