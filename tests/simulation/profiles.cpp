@@ -142,6 +142,12 @@ Profiles queue_profiles() {
         .storm = 2s,
         .faults = {Fault::crash}},
        {"history given", "node lost within a bind"}},
+  };
+}
+
+Profiles consumer_profiles() {
+  using enum QueueKind;
+  return {
       {"link_credit",
        {.nodes = 3,
         .queues = {plain, priorities},
@@ -434,9 +440,10 @@ const std::vector<Profile>& profiles() {
   static const Profiles all = [] {
     Profiles joined;
     for (const Profiles& part :
-         {fault_profiles(), queue_profiles(), order_profiles(), transaction_profiles(),
-          mqtt_profiles(), disk_profiles(), membership_profiles(), move_profiles(), log_profiles(),
-          compaction_profiles(), group_profiles(), drill_profiles()})
+         {fault_profiles(), queue_profiles(), consumer_profiles(), order_profiles(),
+          transaction_profiles(), mqtt_profiles(), disk_profiles(), membership_profiles(),
+          move_profiles(), log_profiles(), compaction_profiles(), group_profiles(),
+          drill_profiles()})
       joined.insert(joined.end(), part.begin(), part.end());
     return joined;
   }();
