@@ -27,7 +27,7 @@ from port_blocks import module_ports
 from warren_cluster import BUILD, SANITIZED, wait_until
 
 USUAL_SOFT_LIMIT = 1024
-MAX_BYTES = 12 << 10  # that an idle connection may cost
+MAX_BYTES = 11 << 10  # that an idle connection may cost
 
 
 class Checks:
@@ -55,7 +55,7 @@ class Checks:
         """more idle connections than the usual soft limit has descriptors"""
         _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         with self.node(files=(USUAL_SOFT_LIMIT, hard)) as node, contextlib.ExitStack() as clients:
-            before = node.wait().resident()
+            before = node.wait().allocated()
             for number in range(self.options.connections):
                 client = IdleClient(("127.0.0.1", node.port), f"127.0.0.{2 + number // 20000}")
                 clients.callback(client.close)
@@ -64,7 +64,8 @@ class Checks:
                        node.http("/api/overview", timeout=60)["object_totals"]["connections"],
                        what="all connections to be listed")
             if not SANITIZED:
-                wait_until(lambda: node.resident() - before < MAX_BYTES * self.options.connections,
+                limit = before + MAX_BYTES * self.options.connections
+                wait_until(lambda: node.allocated() < limit,
                            what=f"less than {MAX_BYTES} bytes per connection")
 
     def few_descriptors(self):

@@ -8,7 +8,7 @@ passed even if it skipped all its cases, so skips are read from each test's outp
 A skip means that a prerequisite is missing, unless its reason begins with "not applicable". If the
 variable CI is set, a missing prerequisite is a failure.
 
-The failed cases of pytest come last, one on each line, because CI may keep only the end of a log.
+The failed cases come last, one on each line, because CI may keep only the end of a log.
 """
 
 import dataclasses
@@ -28,6 +28,7 @@ PYTEST_CASE = re.compile(r"^_+ ([^_ ].*) _+$", re.MULTILINE)
 PYTEST_CAPTURE = re.compile(r"^-+ Captured ", re.MULTILINE)
 PYTEST_ERROR = re.compile(r"(?:^E(?: .*)?\n)+", re.MULTILINE)
 PYTEST_PLACE = re.compile(r"^(?:\S*/)?(\w+\.py:\d+):", re.MULTILINE)
+SCRIPT_FAILURE = re.compile(r"^ *FAILED +(.{1,300})", re.MULTILINE)
 LAST_LINES = 8
 CASES_OF_A_SUITE = 5
 
@@ -79,7 +80,7 @@ def describe_failure(case: str, report: str) -> str:
 def failed_cases_in(output: str) -> list[str]:
     """Reads the tracebacks, because pytest's own summary depends on its option -r."""
     _, *parts = PYTEST_CASE.split("".join(PYTEST_REPORTS.findall(output)))
-    cases = list(map(describe_failure, parts[::2], parts[1::2]))
+    cases = list(map(describe_failure, parts[::2], parts[1::2])) or SCRIPT_FAILURE.findall(output)
     omitted = len(cases) - CASES_OF_A_SUITE
     return cases[:CASES_OF_A_SUITE] + ([f"and {omitted} more"] if omitted > 0 else [])
 

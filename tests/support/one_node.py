@@ -77,3 +77,8 @@ class Node:
         """In bytes."""
         pages = int(pathlib.Path(f"/proc/{self.process.pid}/statm").read_text().split()[1])
         return pages * resource.getpagesize()
+
+    def allocated(self):
+        """The resident bytes without the program's files, which are paged in on first use."""
+        _, pages, of_files, *_ = pathlib.Path(f"/proc/{self.process.pid}/statm").read_text().split()
+        return (int(pages) - int(of_files)) * resource.getpagesize()

@@ -188,16 +188,14 @@ def delayed_delivery():
     log = start_worker(0, SCENARIO_QUEUE=f"{os.environ['SCENARIO_QUEUE']}-quorum",
                        SCENARIO_QUEUE_TYPE="quorum")
     path = SCRATCH / "delayed"
-    wait_until(lambda: " ready." in log.read_text(), "the worker", 20)
-    sender = subprocess.Popen(
-        [sys.executable, "-c", "import sys, tasks\n"
+    wait_until(lambda: " ready." in log.read_text(), "the worker")
+    sent = subprocess.check_output(
+        [sys.executable, "-c", "import sys, tasks, time\nprint(time.monotonic())\n"
          "tasks.record.apply_async((sys.argv[1], 1), countdown=2, ignore_result=True)", str(path)],
         env={**os.environ, "SCENARIO_QUEUE": f"{os.environ['SCENARIO_QUEUE']}-quorum",
-             "SCENARIO_QUEUE_TYPE": "quorum"})
-    equal(sender.wait(PATIENCE), 0)
-    sent = time.monotonic()
-    wait_until(path.exists, "the delayed task", 15)
-    assert time.monotonic() - sent > 1, "it ran before its time"
+             "SCENARIO_QUEUE_TYPE": "quorum"}, timeout=PATIENCE)
+    wait_until(path.exists, "the delayed task")
+    assert time.monotonic() - float(sent) > 1.9, "it ran before its time"
 
 
 def main():
