@@ -104,7 +104,7 @@ def test_a_queue_in_memory_blocks_its_publisher_at_the_watermark(small):
                 assert channel.basic_get(name)[0] is None
             flooder.close()  # its queue goes with it
             elsewhere.expect(10, 61)
-    wait_until(lambda: not alarms(small, 1) and not alarms(small, 2), 20, what="the alarm's end")
+    wait_until(lambda: not alarms(small, 1) and not alarms(small, 2), what="the alarm's end")
     bystander = Bystander(small, 1)
     confirms, deliveries, failure = bystander.finish()
     assert confirms and deliveries and failure is None, failure
@@ -128,7 +128,7 @@ def test_a_blocked_publisher_that_goes_is_noticed(small):
 @pytest.mark.timing
 def test_an_alarm_reaches_other_nodes_before_their_next_query(small):
     """Nodes without alarms query each other every four seconds, so only a notice is this quick."""
-    wait_until(lambda: not alarms(small, 2), 20, what="the end of earlier alarms")
+    wait_until(lambda: not alarms(small, 2), what="the end of earlier alarms")
     message = wire.publish(1, "", "nobody", b"x")
 
     def is_in_time():
