@@ -194,6 +194,7 @@ peers::ReplyStatus Channel::on_reply(std::uint64_t secret, const queue::Content*
 }
 
 void Channel::on_incarnation_lost() {
+  sender_.on_session_lost();
   if (client_.exclusive_queues().empty()) return subscriber_.cancel_replies();
   client_.end({ReplyCode::connection_forced,
                "this node was declared dead by its cluster: exclusive queues are gone"});

@@ -7,6 +7,8 @@
 #include <utility>
 #include "broker/base/mqtt_slice.h"
 #include "broker/service/publish/prepared.h"
+#include "broker/service/publish/publisher_sequence.h"
+#include "broker/service/publish/sequence_guard.h"
 #include "broker/service/retained/store_access.h"
 #include "broker/service/stats/trace.h"
 #include "broker/service/transactions/named_transaction.h"
@@ -302,6 +304,10 @@ Result<void> Publisher::send(const Message& message, PublishTag tag, const Desti
     sender_.confirm_kept(tag, to);
     return {};
   }
+  if (message.properties.has_publisher)
+    if (const auto sequence = sequence_of(message.properties))
+      if (auto admitted = sender_.sequence_guard().admit(*sequence, tag); !admitted)
+        return admitted;
   sender_.send(message, tag, to, upload);
   return {};
 }
@@ -412,8 +418,12 @@ void Publisher::on_tick(BootTime now) {
   const auto is_late = [now](const WaitingPublish& one) {
     return one.tag != 0 && now >= one.deadline;
   };
-  for (WaitingPublish& publish : waiting_)
-    if (publish.numbered && is_late(publish)) sender_.refuse(std::exchange(publish.tag, 0));
+  for (WaitingPublish& publish : waiting_) {
+    if (!publish.numbered || !is_late(publish)) continue;
+    if (const auto sequence = sequence_of(message_of(publish.content, false).properties))
+      sender_.sequence_guard().on_timed_out(*sequence);
+    sender_.refuse(std::exchange(publish.tag, 0));
+  }
   erase_from(waiting_, [&](const WaitingPublish& publish) {
     if (!is_late(publish)) return false;
     end_wait(publish);

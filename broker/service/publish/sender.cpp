@@ -12,6 +12,7 @@
 #include "broker/service/publish/prepared.h"
 #include "broker/service/publish/publisher_sequence.h"
 #include "broker/service/publish/selective_retry.h"
+#include "broker/service/publish/sequence_guard.h"
 #include "broker/service/stats/traffic.h"
 
 namespace warren::service {
@@ -83,6 +84,15 @@ Sender::~Sender() = default;
 SelectiveRetry& Sender::enable_selective_retry(bool is_trusted) {
   if (!selective_retry_) selective_retry_ = std::make_unique<SelectiveRetry>(client_, is_trusted);
   return *selective_retry_;
+}
+
+SequenceGuard& Sender::sequence_guard() {
+  if (!sequence_guard_) sequence_guard_ = std::make_unique<SequenceGuard>();
+  return *sequence_guard_;
+}
+
+void Sender::on_session_lost() {
+  if (sequence_guard_) sequence_guard_->on_session_lost();
 }
 
 // A message without a tag was published before confirm.select, and has waited for its route.
@@ -212,7 +222,9 @@ void Sender::rest() {
 
 void Sender::count(PublishTag tag, ConfirmTracker::Vote vote) {
   if (tag == 0) return;
+  if (sequence_guard_ && vote == ConfirmTracker::Vote::unknown) sequence_guard_->on_timed_out(tag);
   if (const std::optional<PublishResult> result = confirm_tracker_.count(tag, vote)) {
+    if (sequence_guard_) sequence_guard_->on_answered(tag);
     client_.work_budget().touch();
     if (is_confirmed(*result)) sequencer_.stats().confirmed();
     sink_.on_published(tag, *result);

@@ -17,6 +17,7 @@
 namespace warren::service {
 
 class SelectiveRetry;
+class SequenceGuard;
 
 // Builds the command without origin and queues. `upload` is the body's upload, or null.
 queue::Publish command_of(const Message& message, const Delay& delay, const Upload* upload,
@@ -33,6 +34,9 @@ class Sender {
   const Destinations& select(PublishTag tag, const Destinations& routed) {
     return selective_retry_ ? select_for_retry(tag, routed) : routed;
   }
+
+  SequenceGuard& sequence_guard();  // created on first use
+  void on_session_lost();
 
   // Sends one command per group, which lists the message's target queues in that group.
   void send(const Message& message, PublishTag tag, const Destinations& to, const Upload* upload);
@@ -73,6 +77,7 @@ class Sender {
   ConfirmTracker confirm_tracker_;
   StorageGate storage_gate_;
   std::unique_ptr<SelectiveRetry> selective_retry_;
+  std::unique_ptr<SequenceGuard> sequence_guard_;
   std::uint64_t uploading_bytes_ = 0;
   bool has_unconfirmed_ = false;
 };

@@ -32,7 +32,25 @@ void Publishers::publish(Client& client) {
   if (client.upload) return continue_upload(client);
   if (!to_repeat_.empty()) publish_again(client);
   for (std::uint64_t burst = world_.draw(1, 4); burst > 0 && !client.upload; --burst)
-    publish_new(client);
+    if (client.channel.is_open()) publish_new(client);
+  // After the higher numbers, which is the order in which a queue could take them for duplicates.
+  if (client.upload) return;
+  for (const auto& [addressed, message] : std::exchange(client.nacked, {})) {
+    if (addressed.key.publisher != client.channel.id()) continue;
+    cluster_.checkers.on_repeated(addressed.key);
+    publish_numbered(client, addressed, message);
+  }
+}
+
+void Publishers::publish_numbered(Client& client, const Addressed& addressed,
+                                  const Publication& message) {
+  if (!client.channel.is_open()) return;
+  client.channel.publish(message,
+                         [=, &client, done = await_result(client, addressed)](auto result) {
+                           done(result);
+                           if (!service::is_confirmed(result))
+                             client.nacked.emplace_back(addressed, message);
+                         });
 }
 
 // A history is reached only through its exchange, so it gets messages of its own.
@@ -63,13 +81,13 @@ void Publishers::publish_new(Client& client) {
     return client.channel.begin_upload(std::move(message), await_result(client, addressed));
   }
   message.body.append(world_.draw(0, 60), 'x');
-  const bool is_numbered = all_are(QueueKind::stream, queues);
-  if (is_numbered) {
+  if (all_are(QueueKind::stream, queues)) {
     message.add_header("x-publisher-id", std::to_string(key.publisher));
     message.add_header("x-publisher-sequence", static_cast<std::int64_t>(key.sequence));
+    if (key.sequence % 4 == 0) publish_numbered(client, addressed, message);
+    return publish_numbered(client, addressed, message);
   }
-  if (is_numbered ? key.sequence % 4 == 0
-                  : all_are(QueueKind::takes_once, queues) && world_.chance(300)) {
+  if (all_are(QueueKind::takes_once, queues) && world_.chance(300)) {
     ++world_.tally["published twice"];
     client.channel.publish(message, await_result(client, addressed));
   }

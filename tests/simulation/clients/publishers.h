@@ -7,6 +7,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "tests/simulation/clients/publishing_channel.h"
@@ -41,6 +42,7 @@ class Publishers {
     PublishingChannel channel;
     std::uint64_t last_sequence = 0, unconfirmed = 0;
     std::optional<Upload> upload;
+    std::vector<std::pair<Addressed, Publication>> nacked;  // numbered messages
   };
 
   void step(Client& client);
@@ -48,6 +50,7 @@ class Publishers {
   std::vector<QueueId> draw_queues(const Client& client);
   void publish_new(Client& client);
   void publish_again(Client& client);
+  void publish_numbered(Client& client, const Addressed& addressed, const Publication& message);
   void continue_upload(Client& client);
   void publish_timed(QueueId queue, Milliseconds delay, Milliseconds ttl);
   Publication make(const PublishingChannel& channel, const Addressed& message);

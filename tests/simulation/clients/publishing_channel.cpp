@@ -138,7 +138,11 @@ class PublishingChannel::Connection final : private PublisherSinks {
     return client_;
   }
   void expect(const Result<void>& result) {
-    if (!result) world_.violation("a publisher's call failed: " + result.error().text);
+    if (result) return;
+    if (!result.error().text.contains("follows messages that may have been lost"))
+      return world_.violation("a publisher's call failed: " + result.error().text);
+    ++world_.tally["numbered publish refused after a loss"];
+    close();
   }
   service::Enlistment enlist() {
     return enlisting_ != nullptr ? enlisting_->enlist_publish() : nullptr;

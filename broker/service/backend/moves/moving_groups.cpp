@@ -386,8 +386,10 @@ void MovingGroups::hold_commands(GroupId group, Commands commands, queue_group::
     held_bytes_[group] += held_size_of(command);
   }
   const auto held = std::make_shared<Commands>(std::move(commands));
-  const auto repeat = [=, this] {
+  if (key_ == 0) key_ = groups_.open(this);
+  const auto repeat = [=, this, lost_before = lost_incarnations_] {
     if (together == queue_group::Together::yes) return submit_whole(group, std::move(*held));
+    if (lost_before != lost_incarnations_) refuse_numbered(*held);
     submit(group, std::move(*held));
   };
   const auto expire = [this, held] {
@@ -397,6 +399,21 @@ void MovingGroups::hold_commands(GroupId group, Commands commands, queue_group::
         report({std::exchange(publish->origin, {}), {queue::OutcomeCode::timed_out, 0}});
   };
   hold(repeat, expire);
+}
+
+// Lower numbers may have been lost with the session. See SequenceGuard.
+void MovingGroups::refuse_numbered(Commands& commands) {
+  for (queue::ClientCommand& command : commands) {
+    const auto* publish = std::get_if<queue::Publish>(&command);
+    if (publish == nullptr || !publish->sequence) continue;
+    const queue::Origin origin = publish->origin;
+    reactor_.post([this, origin] { report({origin, {queue::OutcomeCode::session_ended, 0}}); });
+    command = queue::DropUpload{{origin.channel, 0}, publish->upload};
+  }
+  std::erase_if(commands, [](const queue::ClientCommand& command) {
+    const auto* drop = std::get_if<queue::DropUpload>(&command);
+    return drop != nullptr && !drop->upload;
+  });
 }
 
 // A caller may hold further calls when it is answered, which invalidates iterators.

@@ -90,6 +90,8 @@ class MovingGroups final : public HoldingGroups, private GroupSink {
 
   void ask_any(GroupId group, queue_group::AnyQuery query, Done<queue_group::Answer> done) override;
   void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
+  void on_incarnation_lost() override { ++lost_incarnations_; }
+  void refuse_numbered(Commands& commands);
   bool must_wait(GroupId group, const queue::ClientCommand& command) const;
   bool must_wait(const GroupCommands& commands) const;
   void block(GroupId group, const queue::ClientCommand& command);
@@ -116,7 +118,8 @@ class MovingGroups final : public HoldingGroups, private GroupSink {
   bool was_last_submit_held_ = false;
   std::optional<BootTime> repeated_deadline_;  // of the call that is being repeated
   runtime::Timer timer_;
-  std::uint64_t key_ = 0;  // for splits; opened on first use
+  std::uint64_t key_ = 0;  // opened for the first split or held command
+  std::uint64_t lost_incarnations_ = 0;
   std::uint64_t last_split_ = 0;
   std::map<std::uint64_t, Split> splits_;
 };

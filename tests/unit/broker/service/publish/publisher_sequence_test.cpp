@@ -78,5 +78,31 @@ TEST_F(Numbered, WhatWaitedTooLongForALeaseIsNackedAndGoesOnAllTheSame) {
   });
 }
 
+TEST_F(Numbered, NoHigherNumberOvertakesOneThatWasLostWithTheSession) {
+  for (const auto outcome : {queue::OutcomeCode::timed_out, queue::OutcomeCode::session_ended}) {
+    Client client(port());
+    client.open();
+    client.declare(1, "q");
+    client.send(1, amqp::ConfirmSelect{});
+    client.expect<amqp::ConfirmSelectOk>(1);
+    door_.run([&] { door_.publish_outcome = outcome; });
+    for (const int number : {1, 2}) {
+      client.publish(1, "", "q", "x", false, from("shop", number));
+      client.expect<amqp::BasicNack>(1);
+    }
+    door_.run([&] {
+      door_.lose_incarnation();
+      door_.publish_outcome = queue::OutcomeCode::ok;
+    });
+    for (const auto& allowed : {from("mill", 7), from("shop", 1)}) {
+      client.publish(1, "", "q", "x", false, allowed);
+      client.expect<amqp::BasicAck>(1);
+    }
+    client.publish(1, "", "q", "x", false, from("shop", 3));
+    EXPECT_EQ(client.expect<amqp::ConnectionClose>(0).reply_code, 541);
+    door_.run([&] { EXPECT_EQ(door_.publishes.back().sequence.sequence, 1u); });
+  }
+}
+
 }  // namespace
 }  // namespace warren::amqp091

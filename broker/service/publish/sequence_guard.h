@@ -1,0 +1,52 @@
+// SequenceGuard: remembers the numbered messages of one channel that may not have reached their
+// queues. Once these are lost, no higher number may be sent before them, because a queue would then
+// confirm their retries as duplicates. Owned by the Sender; pure.
+// docs/internals/decisions/0016-numbers-and-keys.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "broker/base/fifo.h"
+#include "broker/base/result.h"
+#include "broker/queue/state/publisher_book.h"
+#include "broker/service/message.h"
+
+namespace warren::service {
+
+class SequenceGuard {
+ public:
+  // With more messages in doubt, a loss refuses every number.
+  static constexpr std::size_t max_in_doubt = 1024;
+
+  // Call it before the message is sent. Error: 541, a lower number is lost. REQUIRES: tags rise, or
+  // are 0.
+  Result<void> admit(const queue::PublisherSequence& message, PublishTag tag);
+  // The message is nacked, but is still on its way.
+  void on_timed_out(const queue::PublisherSequence& message) { doubt(number_of(message)); }
+  // The same for an admitted message. These two ignore other tags.
+  void on_timed_out(PublishTag tag);
+  void on_answered(PublishTag tag);
+  // Whatever was on its way may be lost.
+  void on_session_lost();
+
+ private:
+  using Number = std::pair<std::size_t, std::uint64_t>;  // the publisher's hash, and the sequence
+  struct Sent {
+    PublishTag tag = 0;
+    Number number;
+    bool is_answered = false;
+  };
+
+  static Number number_of(const queue::PublisherSequence& message);
+  Sent* find(PublishTag tag);
+  void doubt(Number number);
+
+  Fifo<Sent> sent_;  // by tag
+  std::set<Number> in_doubt_, lost_;
+  bool doubts_all_ = false, has_lost_all_ = false;
+};
+
+}  // namespace warren::service
