@@ -83,6 +83,7 @@ Result<LoginChains> make_login_chains(const config::Settings& node_settings,
     ordered.insert(ordered.end(), own.extra.begin(), own.extra.end());
     for (std::size_t index = 0; index + 1 < ordered.size(); ++index)
       if (ordered[index] != own.internal) ordered[index] = make_stall_guard(ordered[index]);
+    if (own.startup) ordered.insert(ordered.begin(), own.startup);
     const auto limited = make_limited_backend(std::move(ordered), settings.login_limit);
     return auth::Chain({own.local, make_spelling_fallback(limited)}, node_settings.loopback_users);
   };

@@ -27,6 +27,7 @@ struct NodeBackends {
   std::shared_ptr<auth::Backend> local;  // always first, and exempt from the limit on failed logins
   std::shared_ptr<auth::Backend> internal;
   std::vector<std::shared_ptr<auth::Backend>> extra;  // always last
+  std::shared_ptr<auth::Backend> startup{};           // see auth::StartupBackend; may be null
 };
 
 // An error names the setting.

@@ -7,6 +7,7 @@
 
 #include "broker/auth/http_basic.h"
 #include "broker/auth/local_backend.h"
+#include "broker/auth/startup_backend.h"
 #include "broker/auth_backends/trust_store/trust_store.h"
 #include "broker/cluster/repair/rollback_guard.h"
 #include "broker/inspect/node/ages/age_queries.h"
@@ -151,7 +152,8 @@ Node::Node(config::Settings settings, Extensions extensions)
       local_backend_(std::make_shared<auth::LocalBackend>(catalog_of(status_))),
       login_chains_(auth_backends::make_login_chains(
           settings_, {local_backend_, std::make_shared<auth::CatalogBackend>(catalog_of(status_)),
-                      std::move(extensions.auth_backends)})) {}
+                      std::move(extensions.auth_backends),
+                      std::make_shared<auth::StartupBackend>(has_users_)})) {}
 
 Node::~Node() {
   stop();
@@ -410,6 +412,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
           {settings_, *definitions_, *http_context_, reactors_->at(0), status_.self, keep_trying});
       !imported)
     return imported;
+  has_users_ = true;
   const auto amqp_listener = open_front_end();
   if (!amqp_listener) return std::unexpected(amqp_listener.error());
   jobs_ = std::make_unique<NodeJobs>(

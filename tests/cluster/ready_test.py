@@ -13,10 +13,12 @@ import threading
 import time
 import urllib.error
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 import pika
 import pytest
 import timing
+from management import request_json
 from port_blocks import module_ports
 from warren_cluster import CTL, HTTP_OFFSET, Cluster, wait_until
 
@@ -224,3 +226,31 @@ def test_when_all_stop_none_waits(cluster):
     cluster.stop()  # it gives up after 30 s, and a node that waits does so for 200 s
     assert timing.at_most(time.monotonic() - began, 10)
     cluster.start()
+
+
+def test_a_node_without_its_users_calls_no_password_wrong():
+    def status(password):
+        try:
+            request_json(f"http://{nodes.http_address(1)}/api/whoami", login=("guest", password))
+        except urllib.error.HTTPError as refusal:
+            return refusal.code
+        except OSError:
+            return None
+        return 200
+
+    with Cluster(nodes=3) as nodes, ThreadPoolExecutor() as pool:
+        directory = pathlib.Path(nodes.node(1)["directory"])
+        nodes.kill(1)
+        shutil.rmtree(next(directory.rglob("store")))
+        nodes.hang(2)
+        nodes.hang(3)
+        started = pool.submit(nodes.resume, 1)
+        try:
+            assert wait_until(lambda: status("guest")) == 503
+            assert {status("guest") for _ in range(30)} == {503}
+        finally:
+            nodes.unhang(2)
+            nodes.unhang(3)
+        started.result()
+        nodes.connect(1).close()
+        assert (status("guest"), status("wrong")) == (200, 401)

@@ -125,9 +125,9 @@ bool grants_api_access(const std::vector<std::string>& tags) {
 }
 
 Response backend_outage() {
-  return error_response(
-      503, "service_unavailable",
-      "the login cannot be checked, because an authentication back end is unavailable");
+  return error_response(503, "service_unavailable",
+                        "the login cannot be checked, because an authentication back end is "
+                        "unavailable, or this node is still starting");
 }
 
 awaitable<Result<auth::Identity>> verify_credentials(const Context& context,
