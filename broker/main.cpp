@@ -27,6 +27,7 @@
 #include "broker/node/shovels/static_definition.h"
 #include "broker/node/tls_contexts.h"
 #include "broker/runtime/boot_deadline.h"
+#include "broker/runtime/crash_report.h"
 #include "broker/runtime/inherited.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/service_manager.h"
@@ -165,6 +166,7 @@ int check(const warren::config::CommandLine& line) {
 
 int run(const warren::config::CommandLine& line) {
   const warren::config::Settings& settings = line.settings;
+  warren::runtime::report_crashes();
   warren::runtime::ignore_lost_readers();
   warren::runtime::raise_descriptor_limit();
   if (const auto prepared = warren::prepare_image_start(settings); !prepared) {
