@@ -69,6 +69,7 @@ class RoundRunner {
       return round_.node ? workload_.disconnects_except(*round_.node) : 0;
     };
     const std::uint64_t earlier_disconnects = disconnects();
+    const std::uint64_t earlier_of_all = workload_.disconnects_except(plan_.nodes.size());
     loop_.take_own_delay();
     round_.began = loop_.now();
     meter.begin();
@@ -77,6 +78,9 @@ class RoundRunner {
     round_.pauses = meter.pauses();
     round_.own_delay = loop_.take_own_delay();
     round_.other_disconnects = disconnects() - earlier_disconnects;
+    const Pause worst = longer_of(round_.pauses.longest, round_.pauses.reconnecting);
+    round_.is_undisturbed = step && round_.node && worst.confirms < plan_.duration / 2 &&
+                            workload_.disconnects_except(plan_.nodes.size()) == earlier_of_all;
     return step;
   }
 

@@ -49,6 +49,8 @@ std::vector<std::string> warnings_of(const Measurements& measurements) {
   std::vector<std::string> found;
   for (std::size_t number = 1; const Round& round : measurements.rounds) {
     const std::string when = round.node ? fmt::format("in round {}, ", number++) : "";
+    if (round.is_undisturbed)
+      found.push_back(when + "the fault disturbed no client: check that its command has an effect");
     if (round.queues_led == 0)
       found.push_back(when + "the faulty node led none of the test's queues");
     if (round.other_disconnects > 0)

@@ -22,6 +22,7 @@ struct Round {
   Pauses pauses;
   std::uint64_t other_disconnects = 0;  // connections lost by clients of the other nodes
   Time own_delay{0};                    // the longest time for which this process did not run
+  bool is_undisturbed = false;  // no client lost its connection, or waited for half the fault
 };
 
 // Why a test ended early.

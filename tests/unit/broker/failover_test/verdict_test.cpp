@@ -71,8 +71,9 @@ TEST(Verdict, WarnsAboutWhatWeakensTheMeasurement) {
   all.rounds[0].queues_led = 0;
   all.rounds[0].own_delay = Time(500);
   all.rounds[0].other_disconnects = 1;
+  all.rounds[0].is_undisturbed = true;
   all.leftover_queues = {"q"};
-  EXPECT_EQ(judge(all, std::nullopt).warnings.size(), 4);
+  EXPECT_EQ(judge(all, std::nullopt).warnings.size(), 5);
 }
 
 TEST(Timeline, StaysBoundedAndKeepsTheSumsAndThePeak) {
