@@ -96,6 +96,12 @@ void DeadLetterFeed::release(QueueId id) {
   if (const auto known = queues_.find(id); known != queues_.end()) make_ready(id, known->second);
 }
 
+bool DeadLetterFeed::is_partly_sent(QueueId id) const {
+  return queues_.contains(id) && std::ranges::any_of(queues_.at(id).tried, [](const auto& letter) {
+           return !letter.second.empty();
+         });
+}
+
 void DeadLetterFeed::end_pauses(BootTime now) {
   while (!paused_.empty() && paused_.begin()->first <= now) {
     const auto [id, number] = paused_.extract(paused_.begin()).value().second;

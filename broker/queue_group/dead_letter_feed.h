@@ -50,6 +50,11 @@ class DeadLetterFeed {
   void hold(QueueId id) { held_.insert(id); }
   void release(QueueId id);
   bool is_sending(QueueId id) const { return queues_.contains(id) && queues_.at(id).under_way > 0; }
+  // Some targets have accepted one of the queue's letters, and others have not. Only this leader
+  // knows which.
+  bool is_partly_sent(QueueId id) const;
+  // take() has nothing at all during a planned transfer of leadership.
+  void set_handing_over(bool is_handing_over) { is_handing_over_ = is_handing_over; }
   // take() may have something.
   bool has_due(BootTime now) const {
     return has_room() && (!ready_.empty() || (!paused_.empty() && paused_.begin()->first <= now));
@@ -77,7 +82,7 @@ class DeadLetterFeed {
   };
 
   bool has_room() const {
-    return under_way_.size() < limits_.under_way && octets_ < limits_.octets;
+    return !is_handing_over_ && under_way_.size() < limits_.under_way && octets_ < limits_.octets;
   }
   void make_ready(QueueId id, Queue& queue);
   void end_pauses(BootTime now);
@@ -94,6 +99,7 @@ class DeadLetterFeed {
   std::size_t octets_ = 0;
   queue::DeadLetterNumber given_;  // the highest ever
   std::vector<DeadLetterDone> done_;
+  bool is_handing_over_ = false;
 };
 
 }  // namespace warren::queue_group

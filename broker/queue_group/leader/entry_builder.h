@@ -36,6 +36,7 @@ class EntryBuilder {
   // True if a client is waiting for an entry, that is, one with commands other than settles.
   bool awaited() const { return in_flight_.awaited(); }
   bool has_unproposed_marks() const { return unproposed_ || !next_.entry.marks.empty(); }
+  bool has_unproposed_letters() const { return !next_.entry.dead_done.empty(); }
   const queue::StampClock& clock() const { return clock_; }
   PublishThrottle& throttle() { return throttle_; }
 

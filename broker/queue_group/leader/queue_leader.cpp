@@ -119,16 +119,19 @@ void QueueLeader::on_absences(const queue::Absences& absences, BootTime now) {
 
 void QueueLeader::begin_handover() {
   wake();
+  letters_.feed().set_handing_over(true);
   dispatcher_.marks().begin_handover();
 }
 
 bool QueueLeader::is_ready_for_handover() const {
+  if (letters_.feed().under_way() > 0 || entries_.has_unproposed_letters()) return false;
   return !dispatcher_.marks().is_handing_over() ||
          (!has_deliveries() && !entries_.has_unproposed_marks());
 }
 
 void QueueLeader::cancel_handover() {
   wake();
+  letters_.feed().set_handing_over(false);
   dispatcher_.marks().cancel_handover();
 }
 

@@ -49,7 +49,7 @@ class QueueLeader {
   }
 
   // Before a planned transfer: stops dispatching, and records exactly what was delivered. It is
-  // ready when those deliveries are sent and the record is proposed.
+  // ready when those deliveries and its dead letters are sent, and the records are proposed.
   void begin_handover();
   bool is_ready_for_handover() const;
   void cancel_handover();

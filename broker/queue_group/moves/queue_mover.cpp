@@ -89,6 +89,8 @@ void QueueMover::turn(const catalog::QueueMove& move, std::uint64_t rate, BootTi
   deadline_ = stage_ends_;
   if (stage_ == Stage::copying) copy(rate, now);
   if (stage_ == Stage::settling && !context_.letters.is_sending(move_.id)) {
+    if (context_.letters.is_partly_sent(move_.id))
+      return rest("all targets to accept the queue's dead letters", switch_retry_delay * 4, now);
     propose(catalog::SwitchStep::begin);
     enter(Stage::proposing, move_answer_limit, now);
   }

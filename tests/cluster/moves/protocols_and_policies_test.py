@@ -111,3 +111,25 @@ def test_a_policy_that_changes_after_the_copy_applies_in_the_target(node, channe
     wait_until(lambda: count("dropped") >= 10, what="the dead letters")
     assert take_all(channel, "dropped") == sent[:10]
     assert take_all(channel, "limited") == sent[10:]
+
+
+def test_a_dead_letter_that_only_one_target_has_is_not_sent_to_it_again(node, channel) -> None:
+    mover = Mover(node)
+    channel.exchange_declare("failed", "fanout")
+    channel.queue_declare("failing", durable=True, arguments={
+        "x-queue-type": "quorum", "x-dead-letter-exchange": "failed", "x-message-ttl": 0,
+        "x-dead-letter-strategy": "at-least-once", "x-overflow": "reject-publish"})
+    for name, most in ("wide", 100), ("narrow", 1):
+        channel.queue_declare(name, durable=True,
+                              arguments={"x-max-length": most, "x-overflow": "reject-publish"})
+        channel.queue_bind(name, "failed")
+    for body in b"1", b"2":
+        channel.basic_publish("", "failing", body)
+    wait_until(lambda: channel.queue_declare("wide", passive=True).method.message_count == 2)
+    with ThreadPoolExecutor() as pool:
+        moved = pool.submit(mover.move, "failing", None)
+        wait_until(lambda: moved.done() or "all targets" in str(mover.status("failing")))
+        for _ in range(2):
+            wait_until(lambda: channel.basic_get("narrow", auto_ack=True)[0])
+        moved.result()
+    assert channel.queue_declare("wide", passive=True).method.message_count == 2

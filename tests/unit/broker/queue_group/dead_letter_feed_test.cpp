@@ -178,5 +178,15 @@ TEST_F(Feed, AnAnswerThatNobodyAwaitsChangesNothing) {
   EXPECT_EQ(feed->take_done().size(), 1u);
 }
 
+TEST_F(Feed, AHandoverStartsNoLetter) {
+  lead();
+  feed->set_handing_over(true);
+  dead_letter(orders, 1);
+  EXPECT_FALSE(feed->has_due(now));
+  EXPECT_EQ(take(), Numbers{});
+  feed->set_handing_over(false);
+  EXPECT_EQ(take(), Numbers{1});
+}
+
 }  // namespace
 }  // namespace warren::queue_group
