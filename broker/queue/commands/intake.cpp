@@ -142,6 +142,7 @@ Outcome Intake::enqueue_large(const Enqueue& command, Effects& effects) {
 Intake::Enqueued Intake::enqueue_all(const Enqueue& command, std::uint64_t size, Effects& effects) {
   if (command.preparation.decides()) return decide_prepared(command, effects);
   Enqueued enqueued;
+  std::uint64_t counted = 0;
   const auto refuse = [&](QueueId id) {
     enqueued.refused = true;
     if (command.names_refusers) enqueued.refusers |= refusal_bit(id);
@@ -174,11 +175,15 @@ Intake::Enqueued Intake::enqueue_all(const Enqueue& command, std::uint64_t size,
       ++enqueued.references;
       continue;
     }
+    if (record->stream) {  // Its retention may release the reference at once.
+      bodies_.add_message(command.message, 1);
+      ++counted;
+    }
     accept(*record, command, bytes, effects);
     ++enqueued.queues;
     ++enqueued.references;
   }
-  bodies_.add_message(command.message, enqueued.references);
+  bodies_.add_message(command.message, enqueued.references - counted);
   return enqueued;
 }
 

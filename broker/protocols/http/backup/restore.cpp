@@ -205,6 +205,26 @@ const catalog::QueueInfo* restore_target(const catalog::Snapshot& catalog,
   return exchange != nullptr ? catalog.queue(exchange->history) : nullptr;
 }
 
+// Release 0.4 aborts on a single message that retention drops in the step that stores it, and no
+// version frees the parts of such a message. With this age, it expires a moment later.
+void limit_ages(RestoreWork& work, const catalog::Snapshot& catalog) {
+  QueueId id;
+  std::optional<queue::Retention> retention;
+  for (auto& [group, command] : work.commands) {
+    auto* const publish = std::get_if<queue::Publish>(&command);
+    if (publish == nullptr || publish->restored.as != queue::RestoredAs::in_stream ||
+        publish->content.is_batch())
+      continue;
+    if (publish->queues.front() != id) {
+      id = publish->queues.front();
+      retention = catalog::queue_settings(*catalog.queue(id), *catalog.policies()).stream;
+    }
+    std::uint64_t& age_ms = publish->restored.duration_ms;
+    if (retention && retention->may_become_empty)
+      age_ms = std::min(age_ms, retention->max_age_ms.value_or(age_ms));
+  }
+}
+
 std::optional<RestoreWork> restore_work_of(const catalog::Snapshot& catalog, const Bytes& body,
                                            std::uint64_t id) {
   if (body.size() > max_restore_request) return std::nullopt;
@@ -225,6 +245,7 @@ std::optional<RestoreWork> restore_work_of(const catalog::Snapshot& catalog, con
   }
   for (const catalog::QueueInfo* target : std::exchange(work.batch_targets, {}))
     if (work.refusal.empty()) work.refusal = batch_refusal(catalog, *target);
+  limit_ages(work, catalog);
   return work;
 }
 

@@ -100,6 +100,22 @@ TEST_F(StreamBounds, AgeEmptiesATopic) {
   EXPECT_EQ(rows(), 0u);
 }
 
+TEST_F(StreamBounds, ATopicDropsARestoredMessageThatHasExpired) {
+  create({.max_age_ms = 1000, .may_become_empty = true});
+  run_timers(200);
+  queue::Publish message;
+  message.content.body = "old";
+  message.queues = {id};
+  message.restored = {.number = 7, .duration_ms = 1001, .as = queue::RestoredAs::in_stream};
+  group.send({message});
+  EXPECT_EQ(range_of(group), Range(8, 8));
+  message.restored.duration_ms = 1000;  // the highest age that a node proposes
+  group.send({message});
+  EXPECT_EQ(range_of(group), Range(8, 9));
+  run_timers(200);
+  EXPECT_EQ(range_of(group), Range(9, 9));
+}
+
 TEST_F(StreamBounds, AnotherStreamKeepsItsNewestBatch) {
   create({.max_age_ms = 1000});
   append(group, 10, 2);
