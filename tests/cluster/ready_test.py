@@ -231,7 +231,7 @@ def test_when_all_stop_none_waits(cluster):
 def test_a_node_without_its_users_calls_no_password_wrong():
     def status(password):
         try:
-            request_json(f"http://{nodes.http_address(1)}/api/whoami", login=("guest", password))
+            request_json(f"http://{nodes.http_address(1)}/api/whoami", login=f"guest:{password}")
         except urllib.error.HTTPError as refusal:
             return refusal.code
         except OSError:

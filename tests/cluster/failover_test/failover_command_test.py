@@ -74,8 +74,15 @@ def test_a_drain_passes_with_the_addresses_that_the_nodes_report(cluster):
     assert result["nodes"] == sorted(cluster.names())
     assert result["verdict"] == "passed" and result["confirmed"] > 0
     assert result["rounds"][0]["queues_led"] >= 1
+    assert "disturbed no client" not in str(result["warnings"])
     assert result["flagged_duplicates"] > 0, "the drained node's consumers held no message"
     assert {row["state"] for row in cluster.http(1, "/api/warren/members")} == {"running"}
+
+
+def test_a_fault_without_an_effect_gets_a_warning(cluster):
+    result = run(*uris(cluster), "--fault-command", "true", "--rounds", 1, "--duration", 10,
+                 "--settle", 0)
+    assert "disturbed no client" in str(result["warnings"])
 
 
 def test_a_purge_is_reported_as_exactly_that_loss(cluster, tmp_path):
