@@ -64,7 +64,7 @@ FieldArray with_newest(FieldArray deaths, const Death& death, const BasicPropert
     newest = first_of_its_kind(death, properties);
   } else {
     newest = *same->get_if<FieldTable>();
-    newest.set("count", newest.as_integer("count").value_or(0) + 1);
+    newest.set("count", std::min(newest.as_integer("count").value_or(0), INT64_MAX - 1) + 1);
     deaths.values.erase(same);
   }
   deaths.values.insert(deaths.values.begin(), FieldValue(std::move(newest)));

@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "broker/amqp_client/uri.h"
+#include "broker/base/utf8.h"
 #include "broker/federation/pause.h"
 #include "broker/json/fields.h"
 
@@ -209,7 +210,7 @@ std::optional<std::string> validation_error(std::string_view component, const js
 Upstream read_upstream(std::string_view name, const json::value& value,
                        const json::object& overrides) {
   Upstream upstream;
-  upstream.consumer_tag = fmt::format("federation-link-{}", name).substr(0, UINT8_MAX);
+  upstream.consumer_tag = utf8_prefix(fmt::format("federation-link-{}", name), UINT8_MAX);
   upstream.paused = json_util::flag_at(value, paused_key);
   Invalid error = upstream_fault(value);
   if (!error && !overrides.empty()) error = settings_fault(overrides, "upstream");

@@ -3,6 +3,7 @@
 #include "broker/amqp10_codec/field_conversion.h"
 #include "broker/amqp10_codec/writer.h"
 #include "broker/base/check.h"
+#include "broker/base/utf8.h"
 #include "broker/records/filter_values.h"
 
 namespace warren::records {
@@ -21,7 +22,7 @@ std::optional<std::string_view> text_or_binary(Value value) {
 
 std::string_view name_in(Value annotations, std::string_view key, std::string_view otherwise) {
   const std::optional<std::string_view> name = text_or_binary(annotations.find(key));
-  return name && name->size() <= UINT8_MAX ? *name : otherwise;
+  return name && name->size() <= UINT8_MAX && is_utf8(*name) ? *name : otherwise;
 }
 
 // Removes the sections at the start of a valid message whose kind is below `end`, and returns them.

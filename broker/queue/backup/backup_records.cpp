@@ -3,6 +3,8 @@
 #include <array>
 #include <utility>
 
+#include "broker/base/utf8.h"
+
 namespace warren::queue {
 
 namespace {
@@ -93,16 +95,16 @@ std::optional<Content> decode_saved_content(std::string_view bytes) {
   ByteReader in(bytes);
   const std::uint8_t flags = in.u8();
   Content content;
-  content.exchange = in.string();
-  content.routing_key = in.string();
+  // Releases up to 0.4 saved dead letters with longer names.
+  content.exchange = utf8_prefix(in.string(), UINT8_MAX);
+  content.routing_key = utf8_prefix(in.string(), UINT8_MAX);
   if ((flags & saved_native) != 0) content.native = in.string();
   content.properties = in.string();
   content.body = in.rest();
   content.dead_letter = (flags & saved_dead_letter) != 0;
   content.has_bcc = (flags & saved_bcc) != 0;
   if (!in.ok() || flags > (saved_dead_letter | saved_bcc | saved_native | saved_batch) ||
-      ((flags & saved_batch) != 0) != content.is_batch() || content.exchange.size() > UINT8_MAX ||
-      content.routing_key.size() > UINT8_MAX)
+      ((flags & saved_batch) != 0) != content.is_batch())
     return std::nullopt;
   return content;
 }

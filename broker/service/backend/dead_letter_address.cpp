@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/amqp_codec/death.h"
+#include "broker/base/utf8.h"
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/routing/hash.h"
 #include "broker/service/publish/direct_enqueue.h"
@@ -43,12 +44,19 @@ amqp::DeadProperties properties_of(const queue_group::DeadLetterJob& job) {
                           job.content.dead_letter, !job.route.key.has_value());
 }
 
+std::string_view letter_key_of(const queue_group::DeadLetterJob& job) {
+  return job.route.key ? std::string_view(*job.route.key) : job.content.routing_key;
+}
+
+// Arguments and policies can hold any bytes, but a delivery has only short strings.
+std::string as_short_string(std::string_view name) {
+  return std::string(utf8_prefix(as_utf8(std::string(name)), UINT8_MAX));
+}
+
 queue::Publish publish_of(const queue_group::DeadLetterJob& job, amqp::DeadProperties dead) {
-  const std::string_view key =
-      job.route.key ? std::string_view(*job.route.key) : job.content.routing_key;
   auto octets = std::make_shared<const Octets>(
-      Octets{job.route.exchange, std::string(key), std::move(dead.raw),
-             std::string(job.content.body), std::string(job.content.native)});
+      Octets{as_short_string(job.route.exchange), as_short_string(letter_key_of(job)),
+             std::move(dead.raw), std::string(job.content.body), std::string(job.content.native)});
   queue::Publish publish;
   publish.content = {
       octets, octets->exchange, octets->routing_key, octets->properties, octets->body, true};
@@ -64,14 +72,14 @@ std::vector<QueueId> route(const queue_group::DeadLetterJob& job, const queue::C
   const MessageHeaders headers(scan);
   const auto copies = extra_routing_keys(scan);
   routing::Message message;
-  message.routing_key = content.routing_key;
+  message.routing_key = letter_key_of(job);
   message.headers = &headers;
   if (copies) message.copies = *copies;
   message.from_broker = true;
   message.node = self;
   message.random = routing::hash_mix(job.number.value, job.queue.value);
   std::vector<QueueId> queues;
-  (void)catalog.route(job.route.vhost, content.exchange, message, queues);
+  (void)catalog.route(job.route.vhost, job.route.exchange, message, queues);
   return queues;
 }
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <vector>
+#include "broker/base/utf8.h"
 #include "broker/catalog/arguments.h"
 #include "broker/service/publish/direct_enqueue.h"
 #include "broker/service/stats/client_events.h"
@@ -219,6 +220,15 @@ peers::ReplyStatus Deliverer::take_reply(std::string_view consumer, const queue:
 
 void Deliverer::hand_out(OutgoingMessage outgoing, GroupId group, bool no_ack, BootTime now) {
   const queue::Delivery& delivery = outgoing.delivery;
+  // Releases up to 0.4 stored dead letters with such names.
+  if (std::max(delivery.content.exchange.size(), delivery.content.routing_key.size()) > UINT8_MAX)
+      [[unlikely]] {
+    queue::Delivery shortened = delivery;
+    for (std::string_view* name : {&shortened.content.exchange, &shortened.content.routing_key})
+      *name = utf8_prefix(*name, UINT8_MAX);
+    return hand_out({shortened, {}, {}, outgoing.consumer, outgoing.ready_left}, group, no_ack,
+                    now);
+  }
   if (!delivery.redelivered && is_placed_as_redelivered(delivery.content)) {
     queue::Delivery again = delivery;
     again.redelivered = true;

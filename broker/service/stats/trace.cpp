@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/amqp_codec/properties.h"
+#include "broker/base/utf8.h"
 #include "broker/service/message.h"
 #include "broker/service/publish/content_block.h"
 #include "broker/service/publish/destinations.h"
@@ -134,7 +135,7 @@ void Trace::copy(std::string routing_key, amqp::FieldTable headers, const Bytes&
   if (context.catalog().has_limits() &&
       context.storage_accounts()->is_full(client_.login().vhost()))
     return;
-  routing_key.resize(std::min(routing_key.size(), routing_key_limit));
+  routing_key.resize(utf8_prefix(routing_key, routing_key_limit).size());
   const std::string properties = encode_within_frame(std::move(headers));
   Message message;
   message.exchange = trace_exchange;

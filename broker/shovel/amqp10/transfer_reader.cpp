@@ -1,5 +1,7 @@
 #include "broker/shovel/amqp10/transfer_reader.h"
 
+#include "broker/base/utf8.h"
+
 namespace warren::shovel {
 
 bool TransferReader::add(const amqp_client::DeliveryPart& part) {
@@ -36,7 +38,7 @@ void TransferReader::decode(const amqp_client::DeliveryPart& part) {
                                    .value_or(sections.properties.subject.value_or(""));
   message_.tag = part.delivery_id;
   message_.redelivered = !sections.header.first_acquirer;
-  message_.routing_key = key.size() <= UINT8_MAX ? key : "";
+  message_.routing_key = key.size() <= UINT8_MAX && is_utf8(key) ? key : "";
   message_.properties = decoder_.raw_properties();
   message_.native = decoder_.native();
 }
