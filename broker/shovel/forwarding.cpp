@@ -87,6 +87,11 @@ void Forwarding::apply(Message& message, std::chrono::system_clock::time_point n
     properties.headers->set("x-shovelled", std::move(all));
   }
   if (definition_.timestamp_header) properties.headers->set("x-shovelled-timestamp", now_ms / 1000);
+  const std::string original =
+      std::exchange(message.properties, amqp::encode_properties(properties));
+  if (amqp::fits_header_frame(message.properties)) return;
+  // The destination would refuse the message for ever, so it goes without the shovel's headers.
+  properties.headers = amqp::decode_properties(original).value().headers;
   message.properties = amqp::encode_properties(properties);
 }
 
