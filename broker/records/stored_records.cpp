@@ -4,6 +4,7 @@
 #include <string>
 
 #include "broker/records/batch_reader.h"
+#include "broker/records/entries.h"
 #include "broker/records/entry_writer.h"
 #include "broker/records/filter_values.h"
 #include "broker/records/kafka/record_reader.h"
@@ -76,10 +77,15 @@ Result<void> for_each_record(std::string_view stream, const RowView& row,
   if (!header) return std::unexpected(header.error());
   RecordDecoder decoder({stream, header->user, header->may_impersonate});
   kafka::RecordToView to_view(stream, header->user);
+  // Each record of a sub-entry gets a copy of its one filter value, which could take gigabytes.
+  std::size_t filter_bytes = 0;
+  const std::size_t max_filter_bytes = row.native.size() + max_unpacked_bytes;
   return for_each_stored(
       *header, row,
       [&](const EntryRecord& entry) {
-        RecordView view = decoder.decode(entry.bytes, entry.filter_value);
+        filter_bytes += entry.filter_value.value_or("").size();
+        RecordView view = decoder.decode(
+            entry.bytes, filter_bytes <= max_filter_bytes ? entry.filter_value : std::nullopt);
         view.offset_delta = entry.offset_delta;
         visit(view);
       },
