@@ -29,7 +29,7 @@ std::expected<Reply, std::string> reply_of(net::HttpResult response, const std::
   }
   Reply reply{response->status, nullptr};
   boost::system::error_code not_json;
-  boost::json::value body = boost::json::parse(response->body, not_json, {}, {.max_depth = 64});
+  boost::json::value body = boost::json::parse(response->body, not_json, {}, {.max_depth = 128});
   if (!not_json) reply.body = std::move(body);
   for (const auto& [name, value] : response->headers)
     if (name == "Warren-Warning") reply.warnings.push_back(value);

@@ -41,13 +41,14 @@ Result<void> check_names(std::initializer_list<std::string_view> names) {
 
 Result<void> check_definition(const service::Settings& settings, std::string_view call,
                               std::initializer_list<std::string_view> names,
-                              const amqp::FieldTable& arguments) {
+                              const amqp::FieldTable& arguments, ArgumentSize allowed) {
   if (auto good = check_names(names); !good) return good;
   const std::string table = amqp::encode_table(arguments);
   std::size_t size = method_overhead + table.size();
   for (std::string_view name : names)
     size += 1 + name.size();
-  if (auto fits = check_size(settings, amqp::FrameType::method, size); !fits) return fits;
+  if (allowed == ArgumentSize::one_frame)
+    if (auto fits = check_size(settings, amqp::FrameType::method, size); !fits) return fits;
   amqp::WireReader reader(table);
   amqp::read_table(reader);
   if (!reader.ok()) return std::unexpected(amqp::decode_error(call, reader.fault()));

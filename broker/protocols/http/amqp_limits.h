@@ -12,13 +12,16 @@
 
 namespace warren::http {
 
+enum class ArgumentSize : bool { one_frame, any };
+
 // Errors: 502, longer than 255 bytes; 501, not UTF-8.
 Result<void> check_names(std::initializer_list<std::string_view> names);
 // As check_names(), and 501 or 502 if the arguments are too large or nested too deeply. `call` is
 // the AMQP method that errors mention.
 Result<void> check_definition(const service::Settings& settings, std::string_view call,
                               std::initializer_list<std::string_view> names,
-                              const amqp::FieldTable& arguments);
+                              const amqp::FieldTable& arguments,
+                              ArgumentSize allowed = ArgumentSize::one_frame);
 // Also fills in message.properties. Errors: 501, 502; 406, the body is too large.
 Result<void> check_message(const service::Settings& settings, service::Message& message);
 

@@ -19,6 +19,8 @@ namespace {
 
 // An AMQP table nests up to 32 levels, and exports add a few around it.
 constexpr std::size_t max_depth = 64;
+// A file of definitions has what the body of a request had, within a few more levels.
+constexpr std::size_t max_file_depth = max_depth + 4;
 
 // Explains a syntax error. `read` is the text that the parser consumed, and `rest` is the
 // remainder.
@@ -88,11 +90,10 @@ struct Discard {
                         on_double = ignore_number;
 };
 
-}  // namespace
-
-std::expected<boost::json::value, std::string> parse_json(std::string_view text) {
+std::expected<boost::json::value, std::string> parse_to_depth(std::string_view text,
+                                                              std::size_t depth) {
   text = without_byte_order_mark(text);
-  boost::json::stream_parser parser({}, {.max_depth = max_depth});
+  boost::json::stream_parser parser({}, {.max_depth = depth});
   boost::system::error_code error;
   const std::size_t taken = parser.write(text.data(), text.size(), error);
   if (!error) parser.finish(error);
@@ -100,9 +101,15 @@ std::expected<boost::json::value, std::string> parse_json(std::string_view text)
   return parser.release();
 }
 
+}  // namespace
+
+std::expected<boost::json::value, std::string> parse_json(std::string_view text) {
+  return parse_to_depth(text, max_file_depth);
+}
+
 std::expected<void, std::string> check_json(std::string_view text) {
   text = without_byte_order_mark(text);
-  boost::json::basic_parser<Discard> parser({.max_depth = max_depth});
+  boost::json::basic_parser<Discard> parser({.max_depth = max_file_depth});
   boost::system::error_code error;
   const std::size_t taken = parser.write_some(true, text.data(), text.size(), error);
   if (!error && taken < text.size()) error = boost::json::error::extra_data;
@@ -113,7 +120,7 @@ std::expected<void, std::string> check_json(std::string_view text) {
 
 std::expected<boost::json::object, Response> members_of(const Request& request) {
   if (request.body.empty()) return boost::json::object();
-  auto body = parse_json(request.body);
+  auto body = parse_to_depth(request.body, max_depth);
   if (!body) {
     Response broken = bad_request("body is not valid JSON");
     broken.body.get_object()["detail"] = body.error();

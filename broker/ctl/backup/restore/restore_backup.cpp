@@ -84,7 +84,7 @@ class RestoreRun {
     const auto text = folder_.read(name_, (*manifest)["definitions"]);
     if (!text) return std::unexpected(text.error());
     boost::system::error_code error;
-    json::value saved = json::parse(*text, error, {}, {.max_depth = 64});
+    json::value saved = json::parse(*text, error, {}, {.max_depth = 128});
     if (!saved.is_object()) return failure("the backup's definitions cannot be parsed");
     saved.get_object()["deleted_queues"] = items_at(*manifest, "deleted_queues");
     auto present = call_node(options_, {"GET", "/api/definitions?queue_ids=true", ""});

@@ -6,6 +6,8 @@
 #include <tuple>
 
 #include "broker/base/counted_nacks.h"
+#include "broker/base/utf8.h"
+#include "broker/ctl/backup/files.h"
 #include "broker/queue/filling.h"
 #include "broker/shovel/definition.h"
 
@@ -50,6 +52,15 @@ std::vector<json::object> policies_in(const json::value& definitions, const std:
           (kind == "policies" || is_operator_policy_row(row)))
         policies.emplace_back(row.get_object()).erase("vhost");
   return policies;
+}
+
+// Releases up to 0.4 accepted super streams with names that no client can declare. The checksum
+// keeps their new names apart.
+std::string declarable_name(const std::string& name) {
+  if (name.size() <= UINT8_MAX && name.find_first_of("\r\n") == std::string::npos) return name;
+  std::string start(utf8_prefix(name, 200));
+  std::erase_if(start, [](char c) { return c == '\r' || c == '\n'; });
+  return start + "-" + checksum_of(name);
 }
 
 class Planner {
@@ -207,6 +218,25 @@ class Planner {
     plan_.groups.insert(integer_at(row, "group"));
   }
 
+  void rename_undeclarable(std::string_view kind, json::object& row) {
+    const auto rename = [&](json::value& name) {
+      if (name.is_string()) name = declarable_name(std::string(name.get_string()));
+    };
+    if (kind == "bindings") {
+      rename(row["source"]);
+      rename(row["destination"]);
+      if (text_at(row, "routing_key").size() > UINT8_MAX) rename(row["routing_key"]);
+    } else if (kind == "warren_topics" && !items_at(row, "partitions").empty()) {
+      std::ranges::for_each(row["partitions"].get_array(), rename);
+    } else if (kind == "exchanges" || (kind == "queues" && !selection_.to_queue)) {
+      const std::string name = text_at(row, "name");
+      rename(row["name"]);
+      if (text_at(row, "name") != name)
+        plan_.warnings.push_back(
+            fmt::format("'{}' is not a valid name, and becomes '{}'", name, text_at(row, "name")));
+    }
+  }
+
   void add(std::string_view kind, json::object row) {
     const TopicLimit topic_limit =
         kind == "queues" ? saved_limits_.of(text_at(row, "vhost"), text_at(row, "name"))
@@ -222,6 +252,7 @@ class Planner {
       if (text_at(row, "destination_type") == "queue")
         row["destination"] = queue_name(text_at(row, "destination"));
     }
+    rename_undeclarable(kind, row);
     const std::string identity = identity_of(kind, row);
     bool exists = kind != "bindings" && present_.contains(identity);
     add_destination(kind, row, exists, topic_limit);

@@ -38,7 +38,6 @@
 #include "broker/protocols/http/server/body_stream.h"
 #include "broker/protocols/http/server/request_memory.h"
 #include "broker/service/reactor_context.h"
-#include "broker/service/topology/arguments.h"
 
 namespace warren::http {
 
@@ -58,13 +57,6 @@ bool encode_voids(json::value& value) {
     for (auto& member : value.get_object())
       found |= encode_voids(member.value());
   return found;
-}
-
-// The parts of a super stream have arguments, but no encoded table.
-std::string encoded_arguments(std::string_view encoded, const catalog::Arguments& arguments) {
-  if (!encoded.empty()) return std::string(encoded);
-  const auto table = json_util::to_table(definition_json(arguments));
-  return service::arguments_octets(table.value_or(amqp::FieldTable()));
 }
 
 bool hashes(const catalog::ExchangeInfo& exchange) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/catalog/topics/topic_directory.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/warning.h"
@@ -94,6 +95,12 @@ json::object saved_topic_json(const catalog::Topic& topic, bool with_id) {
 boost::asio::awaitable<Response> import_topic(Context& context, Request request) {
   Result<catalog::ImportTopic> command = saved_topic(request);
   if (!command) co_return bad_request(command.error().text);
+  // A later super stream of this cluster could get this id, and the catalog would be unreadable.
+  if (const auto now = context.catalog()) {
+    const std::uint64_t entries_ahead =
+        command->id.high - catalog::original_cluster_id(*now) - now->index().value - 1;
+    if (entries_ahead >> 40 == 0) command->id = {};
+  }
   Response answer = co_await answer_change(context, request, *std::move(command));
   if (answer.status != 404) co_return answer;
   // An import does not change existing queues, so one may have the name of the topic's stream.

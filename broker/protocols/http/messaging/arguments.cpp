@@ -15,6 +15,7 @@
 #include "broker/amqp_codec/table.h"
 #include "broker/base/result.h"
 #include "broker/json/amqp_table.h"
+#include "broker/service/topology/arguments.h"
 
 namespace warren::http {
 
@@ -113,6 +114,12 @@ bool has_key(const inspect::Binding& binding, std::string_view key) {
 
 json::array texts_json(const std::vector<std::string>& texts) {
   return json::array(texts.begin(), texts.end());
+}
+
+std::string encoded_arguments(std::string_view encoded, const catalog::Arguments& arguments) {
+  if (!encoded.empty()) return std::string(encoded);
+  const auto table = json_util::to_table(definition_json(arguments));
+  return service::arguments_octets(table.value_or(amqp::FieldTable()));
 }
 
 }  // namespace warren::http

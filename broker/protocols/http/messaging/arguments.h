@@ -21,7 +21,10 @@ using inspect::rows_of;
 boost::json::object arguments_json(const inspect::Arguments& arguments);
 boost::json::object definition_json(const catalog::Arguments& definition);  // of a policy
 
-// The reverse, with the type that an AMQP client would choose.
+// The parts of a super stream have arguments, but no encoded table. This makes it for them.
+std::string encoded_arguments(std::string_view encoded, const catalog::Arguments& arguments);
+
+// From JSON, with the type that an AMQP client would choose.
 catalog::Argument argument_of(std::string_view name, const boost::json::value& value);
 
 // Null for an empty name.

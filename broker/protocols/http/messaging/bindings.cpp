@@ -149,7 +149,8 @@ awaitable<Response> delete_binding(Context& context, Request request) {
   if (!names_a_kind(request)) co_return not_found();
   const auto binding = binding_of(context, request);
   if (!binding) co_return not_found();
-  auto arguments = amqp::decode_table_fields(binding->arguments.encoded());
+  auto arguments = amqp::decode_table_fields(
+      encoded_arguments(binding->arguments.encoded(), binding->arguments.parsed()));
   if (!arguments) co_return client_refusal(arguments.error());
   const service::Binding bound = asked_for(request, binding->routing_key, *std::move(arguments));
   const auto change = [&](service::Topology& topology, const service::Settings&) {

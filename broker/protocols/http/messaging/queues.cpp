@@ -296,9 +296,11 @@ awaitable<Response> declare_queue(Context& context, Request request, bool balanc
                                   .durable = declaration->durable,
                                   .auto_delete = declaration->auto_delete,
                                   .arguments = std::move(declaration->arguments)};
+  // An import has no user. Its arguments may have grown by the queue's type since their check.
+  const ArgumentSize size = request.user.name.empty() ? ArgumentSize::any : ArgumentSize::one_frame;
   const auto change = [&](service::Topology& topology, const service::Settings& settings) {
     const Result<void> good =
-        check_definition(settings, "queue.declare", {queue.name}, queue.arguments);
+        check_definition(settings, "queue.declare", {queue.name}, queue.arguments, size);
     return good ? topology.declare_queue(queue, ignore_result) : good;
   };
   Response done{has_queue(context, request) ? 204u : 201u, nullptr};

@@ -20,7 +20,9 @@
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/super_streams/super_streams.h"
+#include "broker/json/amqp_table.h"
 #include "broker/json/fields.h"
+#include "broker/protocols/http/amqp_limits.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/context.h"
@@ -120,6 +122,21 @@ std::optional<catalog::DeclareSuperStream> whole_super_stream(const std::string&
   return command;
 }
 
+// The parts must be objects that a client could have declared, or no import would accept them.
+Result<void> check_partitions(const std::string& name, const std::vector<std::string>& keys,
+                              const catalog::Arguments& arguments) {
+  const auto table = json_util::to_table(definition_json(arguments));
+  if (!table) return fail(ReplyCode::syntax_error, "an argument's name or number is too large");
+  for (const std::string& key : keys) {
+    const std::string partition = name + "-" + key;
+    if (!check_names({partition}) || partition.find_first_of("\r\n") != std::string::npos)
+      return fail(
+          ReplyCode::syntax_error,
+          "a partition's name, NAME-KEY, must be at most 255 bytes of UTF-8 without line ends");
+  }
+  return check_definition({}, "queue.declare", {name}, *table);
+}
+
 awaitable<Response> put_super_stream(Context& context, Request request) {
   const auto members = members_of(request);
   if (!members) co_return members.error();
@@ -143,6 +160,8 @@ awaitable<Response> put_super_stream(Context& context, Request request) {
   if (auto good =
           catalog::check_queue_arguments(arguments, request.at("name"), request.at("vhost"));
       !good)
+    co_return bad_request(good.error().text);
+  if (auto good = check_partitions(request.at("name"), keys, arguments); !good)
     co_return bad_request(good.error().text);
   const auto catalog = context.catalog();
   auto whole = whole_super_stream(request.at("vhost"), request.at("name"), keys, retention);

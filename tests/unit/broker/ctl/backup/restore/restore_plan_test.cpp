@@ -111,5 +111,25 @@ TEST(RestorePlan, RefusesNamesThatTheBackupLacks) {
   EXPECT_FALSE(plan_of({"v", "r"}));
 }
 
+TEST(RestorePlan, ASuperStreamWithInvalidNamesIsRenamedInAllItsParts) {
+  using boost::json::array, boost::json::object;
+  for (const std::string& name : {std::string(256, 's'), std::string("a\nb")}) {
+    object saved;
+    saved["exchanges"].emplace_array().push_back(object{{"name", name}});
+    saved["queues"] = array{object{{"name", name + "-0"}, {"queue_id", 1}},
+                            object{{"name", name + "-1"}, {"queue_id", 2}}};
+    saved["bindings"].emplace_array().push_back(
+        object{{"source", name}, {"destination", name + "-0"}});
+    const RestorePlan plan = plan_restore(saved, object(), {}).value();
+    const std::string& partition = plan.destinations.at(1).name;
+    EXPECT_TRUE(partition.size() <= 255 && !partition.contains('\n'));
+    EXPECT_NE(partition, plan.destinations.at(2).name);
+    const auto& binding = items_at(plan.definitions, "bindings").at(0);
+    EXPECT_EQ(json_util::text_at(binding, "destination"), partition);
+    EXPECT_EQ(at(binding, "source"), at(items_at(plan.definitions, "exchanges").at(0), "name"));
+    EXPECT_EQ(plan.warnings.size(), 3u);
+  }
+}
+
 }  // namespace
 }  // namespace warren::ctl::backup
