@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <random>
@@ -30,7 +31,7 @@ class SnapshottedGroup {
   std::uint64_t draw(std::uint64_t below) { return random_() % below; }
 
   void apply(QueueEntry entry) {
-    entry.stamp = reference.stamp().next(10);
+    entry.stamp = std::max(entry.stamp, reference.stamp().next(10));
     log_.push_back(encode_entry(entry));
     apply_to(reference, log_.back());
     apply_to(*state, log_.back());

@@ -8,6 +8,7 @@
 #include "broker/amqp10_codec/writer.h"
 #include "broker/records/entry_writer.h"
 #include "broker/records/filter_values.h"
+#include "broker/records/stored_records.h"
 #include "tests/support/record_batches.h"
 
 namespace warren::records {
@@ -103,6 +104,22 @@ TEST(EntryWriter, ABodyInPartsGivesTheSameEntry) {
   for (const std::string end : {"", "c"})
     EXPECT_EQ(record_for({"x", "k", properties, "", end}, parts),
               record_for({"x", "k", properties, "", start + "b" + end}));
+}
+
+TEST(RecordDecoder, TheCopiesOfASubEntrysFilterValueAreBounded) {
+  constexpr std::uint16_t count = 2000;
+  const std::string empty_records(count * record_prefix_bytes, '\0'), value(32'767, 'f');
+  const StoredBatch batch = test::stored_batch(
+      {{test::packed_entry(Compression::none, count, empty_records.size(), empty_records), value}});
+  std::size_t seen = 0, bytes = 0;
+  ASSERT_TRUE(
+      for_each_record("events", {"", batch.native, batch.body, count}, [&](const RecordView& view) {
+        ++seen;
+        bytes += view.properties.size();
+      }));
+  EXPECT_EQ(seen, count);
+  EXPECT_GT(bytes, max_unpacked_bytes);
+  EXPECT_LT(bytes, 2 * max_unpacked_bytes);
 }
 
 }  // namespace

@@ -116,5 +116,12 @@ TEST(ViewToRecord, AnAmqp10BodyIsItsContentIfItHasOne) {
   EXPECT_EQ(number.headers, (HeaderList{{"amqp.type", "amqp-1.0"}, {"amqp.subject", "s"}}));
 }
 
+TEST(ViewToRecord, ALongNameIsNotRepeatedForManyTinyElements) {
+  amqp::FieldArray nulls;
+  nulls.values.resize(1000, amqp::Void());
+  EXPECT_EQ(
+      record_for({.headers = amqp::FieldTable{{std::string(255, 'n'), nulls}}}).headers.size(), 1u);
+}
+
 }  // namespace
 }  // namespace warren::records::kafka
