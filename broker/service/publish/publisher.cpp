@@ -33,6 +33,11 @@ bool wants_pieces(const Upload& upload) {
   return !upload.enlistment || upload.enlistment->transaction().is_accepting();
 }
 
+SequenceGuard::Numbered numbered(const Message& message) {
+  return {sequence_of(message.properties).value_or(queue::PublisherSequence()), message.exchange,
+          message.routing_key};
+}
+
 }  // namespace
 
 void Publisher::announce() {
@@ -226,6 +231,9 @@ Result<void> Publisher::end(const Message& last) {
 
 Result<void> Publisher::accept_end(const Message& last) {
   sender_.storage_gate().end_upload();
+  // It needs no routing lease any more, but without a session no queue would record its number.
+  if (upload_ && last.properties.has_publisher && !client_.context().session_id().incarnation)
+    return std::unexpected(SequenceGuard::refusal());
   if (const auto upload = std::exchange(upload_, nullptr))
     return send(last, upload->tag, upload->to, upload.get(), upload->enlistment);
   const auto head = std::exchange(unrouted_, nullptr);
@@ -297,6 +305,10 @@ Result<void> Publisher::send(const Message& message, PublishTag tag, const Desti
   if (upload != nullptr ? to.is_over_limit
                         : exceeds_storage_limit(message, to) && !only_clears_retained(message))
     return refuse_over_limit(message, tag, enlistment);
+  if (message.properties.has_publisher)
+    if (auto admitted = sender_.sequence_guard().admit(numbered(message), enlistment ? 0 : tag);
+        !admitted)
+      return admitted;
   if (transactor_.is_selected()) return transactor_.keep(message, to, upload);
   if (enlistment) {
     enlistment->transaction().keep(sender_, message, to, upload, enlistment->queue_need());
@@ -304,10 +316,6 @@ Result<void> Publisher::send(const Message& message, PublishTag tag, const Desti
     sender_.confirm_kept(tag, to);
     return {};
   }
-  if (message.properties.has_publisher)
-    if (const auto sequence = sequence_of(message.properties))
-      if (auto admitted = sender_.sequence_guard().admit(*sequence, tag); !admitted)
-        return admitted;
   sender_.send(message, tag, to, upload);
   return {};
 }
@@ -420,8 +428,7 @@ void Publisher::on_tick(BootTime now) {
   };
   for (WaitingPublish& publish : waiting_) {
     if (!publish.numbered || !is_late(publish)) continue;
-    if (const auto sequence = sequence_of(message_of(publish.content, false).properties))
-      sender_.sequence_guard().on_timed_out(*sequence);
+    sender_.sequence_guard().on_timed_out(numbered(message_of(publish.content, false)));
     sender_.refuse(std::exchange(publish.tag, 0));
   }
   erase_from(waiting_, [&](const WaitingPublish& publish) {

@@ -211,6 +211,8 @@ void Sender::on_published(std::uint64_t number, const queue::Outcome& outcome) {
     tag &= (PublishTag{1} << SelectiveRetry::tag_bits) - 1;
     selective_retry_->on_outcome(tag, number >> SelectiveRetry::tag_bits, outcome);
   }
+  if (sequence_guard_ && outcome.code == queue::OutcomeCode::session_ended)
+    sequence_guard_->on_session_lost(tag);
   count(tag, vote_of(outcome.code));
 }
 

@@ -1,26 +1,29 @@
 #include "broker/service/publish/sequence_guard.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <functional>
 #include <string_view>
 
 namespace warren::service {
 
-SequenceGuard::Number SequenceGuard::number_of(const queue::PublisherSequence& message) {
-  return {std::hash<std::string_view>()(message.publisher), message.sequence};
+SequenceGuard::Number SequenceGuard::number_of(const Numbered& message) {
+  const std::hash<std::string_view> hash;
+  return {hash(message.sequence.publisher), message.sequence.sequence,
+          hash(message.exchange) * 31 + hash(message.routing_key)};
 }
 
-Result<void> SequenceGuard::admit(const queue::PublisherSequence& message, PublishTag tag) {
+Error SequenceGuard::refusal() {
+  return {ReplyCode::internal_error,
+          "messages with x-publisher-sequence may have been lost while this node was cut off: "
+          "connect again, and publish all unconfirmed messages in order"};
+}
+
+Result<void> SequenceGuard::admit(const Numbered& message, PublishTag tag) {
   const Number number = number_of(message);
-  const auto lowest = lost_.lower_bound({number.first, 0});
-  if (has_lost_all_ || (lowest != lost_.end() && *lowest < number))
-    return fail(ReplyCode::internal_error,
-                fmt::format("x-publisher-sequence {} follows messages that may have been lost "
-                            "while this node was cut off: connect again, and publish all "
-                            "unconfirmed messages in order",
-                            message.sequence));
+  const auto [publisher, sequence, destination] = number;
+  if (has_lost_all_ ||
+      lost_.lower_bound({publisher, 0, 0}) != lost_.lower_bound({publisher, sequence, 0}))
+    return std::unexpected(refusal());
   lost_.erase(number);
   if (tag == 0) return {};
   in_doubt_.erase(number);
@@ -54,6 +57,7 @@ void SequenceGuard::on_answered(PublishTag tag) {
 void SequenceGuard::on_session_lost() {
   for (const Sent& sent : sent_)
     if (!sent.is_answered) doubt(sent.number);
+  sent_.clear();
   lost_ = in_doubt_;
   has_lost_all_ = doubts_all_;
 }

@@ -7,7 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <set>
-#include <utility>
+#include <string_view>
+#include <tuple>
 
 #include "broker/base/fifo.h"
 #include "broker/base/result.h"
@@ -21,26 +22,36 @@ class SequenceGuard {
   // With more messages in doubt, a loss refuses every number.
   static constexpr std::size_t max_in_doubt = 1024;
 
+  struct Numbered {
+    queue::PublisherSequence sequence;
+    std::string_view exchange, routing_key;  // a publisher may count for each queue separately
+  };
+  static Error refusal();
+
   // Call it before the message is sent. Error: 541, a lower number is lost. REQUIRES: tags rise, or
   // are 0.
-  Result<void> admit(const queue::PublisherSequence& message, PublishTag tag);
+  Result<void> admit(const Numbered& message, PublishTag tag);
   // The message is nacked, but is still on its way.
-  void on_timed_out(const queue::PublisherSequence& message) { doubt(number_of(message)); }
-  // The same for an admitted message. These two ignore other tags.
+  void on_timed_out(const Numbered& message) { doubt(number_of(message)); }
+  // The same for an admitted message. These three ignore other tags.
   void on_timed_out(PublishTag tag);
+  void on_session_lost(PublishTag tag) {
+    if (find(tag) != nullptr) on_session_lost();
+  }
   void on_answered(PublishTag tag);
   // Whatever was on its way may be lost.
   void on_session_lost();
 
  private:
-  using Number = std::pair<std::size_t, std::uint64_t>;  // the publisher's hash, and the sequence
+  // The publisher's hash, the sequence, and the destination's hash.
+  using Number = std::tuple<std::size_t, std::uint64_t, std::size_t>;
   struct Sent {
     PublishTag tag = 0;
     Number number;
     bool is_answered = false;
   };
 
-  static Number number_of(const queue::PublisherSequence& message);
+  static Number number_of(const Numbered& message);
   Sent* find(PublishTag tag);
   void doubt(Number number);
 

@@ -139,7 +139,7 @@ class PublishingChannel::Connection final : private PublisherSinks {
   }
   void expect(const Result<void>& result) {
     if (result) return;
-    if (!result.error().text.contains("follows messages that may have been lost"))
+    if (!result.error().text.contains("x-publisher-sequence may have been lost"))
       return world_.violation("a publisher's call failed: " + result.error().text);
     ++world_.tally["numbered publish refused after a loss"];
     close();
