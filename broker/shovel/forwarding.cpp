@@ -89,7 +89,8 @@ void Forwarding::apply(Message& message, std::chrono::system_clock::time_point n
   if (definition_.timestamp_header) properties.headers->set("x-shovelled-timestamp", now_ms / 1000);
   const std::string original =
       std::exchange(message.properties, amqp::encode_properties(properties));
-  if (amqp::fits_header_frame(message.properties)) return;
+  constexpr std::size_t max_bytes = (128 << 10) - 20;  // in a frame of the usual size
+  if (message.properties.size() <= max_bytes && amqp::scan_properties(message.properties)) return;
   // The destination would refuse the message for ever, so it goes without the shovel's headers.
   properties.headers = amqp::decode_properties(original).value().headers;
   message.properties = amqp::encode_properties(properties);

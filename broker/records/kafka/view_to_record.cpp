@@ -105,7 +105,7 @@ void ViewToRecord::add_fields(std::string_view fields) {
     } else if (const amqp::FieldValue value = value_of_field(field);
                const auto* array = value.get_if<amqp::FieldArray>()) {
       // A copy of a long name for each tiny element could take gigabytes.
-      if (array->values.size() * field.name.size() > 8 * field.whole.size()) {
+      if (array->values.size() * field.name.size() > 4096 + 8 * field.whole.size()) {
         add_header(field.name, bytes_of_value(value, text_));
         continue;
       }
