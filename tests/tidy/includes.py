@@ -1,5 +1,6 @@
 """Compiles each changed source and header alone. A unity build and its precompiled headers hide a
-missing include. The shards no-unity and test-includes check the unchanged files too."""
+missing include. The shard test-includes checks all tests, and no-unity all includes of our own
+headers in the programs."""
 
 import argparse
 import concurrent.futures
