@@ -231,8 +231,8 @@ Result<void> Publisher::end(const Message& last) {
 
 Result<void> Publisher::accept_end(const Message& last) {
   sender_.storage_gate().end_upload();
-  // It needs no routing lease any more, but without a session no queue would record its number.
-  if (upload_ && last.properties.has_publisher && !client_.context().session_id().incarnation)
+  // A node without a lease may have no session, and then no queue would record the number.
+  if (upload_ && last.properties.has_publisher && !client_.work_budget().may_route())
     return std::unexpected(SequenceGuard::refusal());
   if (const auto upload = std::exchange(upload_, nullptr))
     return send(last, upload->tag, upload->to, upload.get(), upload->enlistment);
