@@ -14,7 +14,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 STEP = "step: "
 COMPILATION = re.compile(rf"^{STEP}(Building CXX|Generating precompiled)", re.MULTILINE)
 # The mean of the preset `release` on a 2 GHz Xeon, without the compiler's cache.
-SECONDS_PER_FILE = 17
+SECONDS_PER_FILE = 25
 SECONDS_BETWEEN_LINES = 30
 
 
