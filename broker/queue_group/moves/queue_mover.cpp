@@ -89,8 +89,6 @@ void QueueMover::turn(const catalog::QueueMove& move, std::uint64_t rate, BootTi
   deadline_ = stage_ends_;
   if (stage_ == Stage::copying) copy(rate, now);
   if (stage_ == Stage::settling && !context_.letters.is_sending(move_.id)) {
-    if (context_.letters.is_partly_sent(move_.id))
-      return rest("all targets to accept the queue's dead letters", switch_retry_delay * 4, now);
     propose(catalog::SwitchStep::begin);
     enter(Stage::proposing, move_answer_limit, now);
   }
@@ -122,6 +120,8 @@ std::string QueueMover::obstacle(BootTime now) {
   if (now < context_.backup_active_until || context_.reconciler.are_transfers_paused())
     return "a backup";
   if (queue::is_filling(*record->settings)) return "a restore or a migration into the queue";
+  if (context_.letters.is_partly_sent(move_.id))
+    return "all targets to accept the queue's dead letters";
   const auto* letters = machine.dead_letters().find(move_.id);
   if (record->aside() + (letters != nullptr ? letters->waiting : 0) > max_moved_aside)
     return fmt::format("the queue to have at most {} delayed messages and pending dead letters",
