@@ -17,10 +17,11 @@ API = Management(PORT + 1)
 STREAM = {"durable": True, "arguments": {"x-queue-type": "stream"}}
 
 
-def ctl(*arguments):
+def ctl(*arguments, code=0):
     done = subprocess.run([CTL, "--node", f"127.0.0.1:{API.port}", *map(str, arguments)],
                           capture_output=True, text=True, timeout=90, check=False)
-    assert done.returncode == 0, done
+    assert done.returncode == code, done
+    return done.stdout + done.stderr
 
 
 @pytest.fixture(scope="module")
@@ -63,6 +64,18 @@ def test_a_long_dead_letter_key_routes_whole_and_arrives_shortened(channel, leng
         "x-dead-letter-routing-key": "é" * length + ".end"})
     channel.basic_publish("", "source", b"letter")
     assert first_of_target(channel)[0].routing_key == "é" * 127
+
+
+def test_a_message_that_its_topic_drops_at_once_is_reported(vhost, channel, tmp_path):
+    for name in "long", "short":
+        API.do("PUT", f"queues/{vhost}/{name}", STREAM)
+    channel.basic_publish("", "long", b"old")
+    ctl("backup", tmp_path / "old")
+    topic = {"vhost": vhost, "name": "short", "settings": {"retention.ms": "1"}}
+    API.do("POST", "definitions", {"warren_topics": [topic]})
+    output = ctl("restore", "--vhost", vhost, "--queue", "long", "--to-queue", "short",
+                 tmp_path / "old", code=65)
+    assert "holds only 0 of its 1 messages" in output
 
 
 def test_a_trace_cuts_no_character(vhost, channel):

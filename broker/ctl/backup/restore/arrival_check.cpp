@@ -186,6 +186,11 @@ class ArrivalCheck {
     for (const Counts& counts : counts_)
       if (counts.shortened > 0 && counts.ttl_ms <= least_lifetime_ms)
         longest_ms = std::max(longest_ms, counts.ttl_ms);
+    // A topic drops single messages that are too old only by its timer, which runs each second.
+    constexpr std::uint64_t topic_timer_ms = 2000;
+    for (const auto& [id, to] : plan_.destinations)
+      if (counts_[to.target].stored > 0 && topic_limits_.of(to.vhost, to.name).drops_records())
+        longest_ms = std::max(longest_ms, topic_timer_ms);
     std::this_thread::sleep_for(std::chrono::milliseconds(longest_ms));
   }
 
