@@ -85,13 +85,14 @@ TEST_F(Numbered, NoHigherNumberOvertakesOneThatWasLostWithTheSession) {
     client.declare(1, "q");
     client.send(1, amqp::ConfirmSelect{});
     client.expect<amqp::ConfirmSelectOk>(1);
-    door_.run([&] { door_.publish_outcome = outcome; });
     for (const int number : {1, 2}) {
+      door_.run(
+          [&] { door_.publish_outcome = number == 1 ? queue::OutcomeCode::timed_out : outcome; });
       client.publish(1, "", "q", "x", false, from("shop", number));
       client.expect<amqp::BasicNack>(1);
     }
     door_.run([&] {
-      door_.lose_incarnation();
+      if (outcome == queue::OutcomeCode::timed_out) door_.lose_incarnation();
       door_.publish_outcome = queue::OutcomeCode::ok;
     });
     for (const auto& allowed : {from("mill", 7), from("shop", 1)}) {
