@@ -79,7 +79,7 @@ RUN if [ -f /etc/mirror-authorities.pem ]; then export SSL_CERT_FILE=/etc/mirror
     --target warren-server warrenctl warren-own-folder \
  && install -D -t /out build/release/broker/warren-server build/release/broker/warrenctl \
             build/release/deploy/container/warren-own-folder \
- && strip --strip-debug /out/*
+ && strip /out/*
 
 # ---- the default: everything from source ----
 FROM runtime AS warren
