@@ -1,5 +1,7 @@
 #include "broker/migration/transfer/transfer_state.h"
 
+#include "broker/migration/mqtt/mqtt_sessions.h"
+
 namespace warren::migration {
 
 std::string name_of(const Queue& queue) {

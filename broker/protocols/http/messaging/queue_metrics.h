@@ -5,6 +5,7 @@
 #include <boost/json/object.hpp>
 #include <string_view>
 
+#include "broker/inspect/listings.h"
 #include "broker/protocols/http/stats.h"
 
 namespace warren::http {

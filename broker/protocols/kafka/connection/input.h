@@ -6,6 +6,7 @@
 #include <optional>
 #include <string_view>
 
+#include "broker/net/buffered_stream.h"
 #include "broker/protocols/common/frame_reservation.h"
 #include "broker/protocols/kafka/codec/frame.h"
 #include "broker/protocols/kafka/connection_context.h"
