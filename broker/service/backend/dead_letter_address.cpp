@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::uint64_t ms_per_second = 1000;
 
-struct Octets {
+struct LetterBytes {
   std::string exchange, routing_key, properties, body, native;
 };
 
@@ -54,13 +54,13 @@ std::string as_short_string(std::string_view name) {
 }
 
 queue::Publish publish_of(const queue_group::DeadLetterJob& job, amqp::DeadProperties dead) {
-  auto octets = std::make_shared<const Octets>(
-      Octets{as_short_string(job.route.exchange), as_short_string(letter_key_of(job)),
-             std::move(dead.raw), std::string(job.content.body), std::string(job.content.native)});
+  auto bytes = std::make_shared<const LetterBytes>(LetterBytes{
+      as_short_string(job.route.exchange), as_short_string(letter_key_of(job)), std::move(dead.raw),
+      std::string(job.content.body), std::string(job.content.native)});
   queue::Publish publish;
-  publish.content = {
-      octets, octets->exchange, octets->routing_key, octets->properties, octets->body, true};
-  publish.content.native = octets->native;
+  publish.content = {bytes, bytes->exchange, bytes->routing_key, bytes->properties, bytes->body,
+                     true};
+  publish.content.native = bytes->native;
   publish.persistent = dead.properties.delivery_mode == 2;
   publish.priority = dead.properties.priority;
   return publish;
