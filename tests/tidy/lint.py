@@ -130,8 +130,17 @@ def verdict_file(checker: str, checked: set[str], sources: list[str],
     return cache() / "clang-tidy" / digest.hexdigest()
 
 
+def pattern_of(paths: list[str]) -> str:
+    """Matches exactly these paths. Each folder is named once: an argument may take 128 KiB."""
+    folders: dict[str, list[str]] = {}
+    for path in paths:
+        folder, slash, name = path.rpartition("/")
+        folders.setdefault(folder + slash, []).append(re.escape(name))
+    return "|".join(f"{re.escape(folder)}({'|'.join(names)})" for folder, names in folders.items())
+
+
 def lint_cpp(files: list[str], build: pathlib.Path) -> bool:
-    ours = "|".join(re.escape(path) for path in files if path.endswith((".h", ".cpp")))
+    ours = pattern_of([path for path in files if path.endswith((".h", ".cpp"))])
     tidy = shutil.which("clang-tidy-22") or program("clang-tidy-20")
     command = [tidy, "--quiet", "--warnings-as-errors=*",
                "--config-file=.clang-tidy", f"--header-filter=(^|/)({ours})$"]
