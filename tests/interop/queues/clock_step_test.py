@@ -66,7 +66,8 @@ def fill_stream(channel: Any) -> tuple[str, int]:
     stream = declare(channel, queue_type="stream")
     publish(channel, stream, ["before"])
     between = int(time.time()) + 3
-    time.sleep(between - time.time())
+    # The followers' clocks reach the leader late, by their time in transit.
+    time.sleep(between + 2 - time.time())
     publish(channel, stream, ["after"])
     return stream, between
 
