@@ -17,11 +17,15 @@ warren_test(clients_all SCRIPT interop/clients/run.py SHARDS clients)
 warren_test(manual_other_languages PYTEST manual/other_languages_test.py SHARDS clients
   PROPERTIES DEPENDS clients_all)
 
-# Only these check what a cluster refuses below feature level 3.
-foreach(level 1 2)
+# Only these check what a cluster refuses below feature level 4.
+foreach(level 1 2 3)
   set(release SHARDS old-releases ENV WARREN_TEST_RELEASED_LEVEL=${level})
   warren_test(mixed_versions_level_${level} SCRIPT cluster/mixed_versions.py ${release})
   warren_test(members_level_${level} PYTEST cluster/members ${release})
+endforeach()
+foreach(suite diagnosis history transitions)
+  warren_test(${suite}_level_3 PYTEST cluster/${suite} -k "released or upgrade"
+    SHARDS old-releases ENV WARREN_TEST_RELEASED_LEVEL=3)
 endforeach()
 
 warren_long_forms(migration interop/moving_in/move_long.py interop/moving_in/move_streams_long.py)

@@ -43,7 +43,8 @@ RELEASED, TODAY = "the released program", "today's program"
 # The first release has no cluster secret, so it gets no answer.
 REFUSALS = {1: ("of a version that this program cannot read", "no answer from"),
             2: ("and this program reads up to 2", "supports only level 2: install the version"),
-            3: ("reads only up to 3", "supports only level 3: install the version")}
+            3: ("reads only up to 3", "supports only level 3: install the version"),
+            4: ("reads only up to 4", "supports only level 4: install the version")}
 
 
 class Upgrade:
@@ -91,17 +92,30 @@ class Upgrade:
         # The text comes from the catalog's leader, which may run the released version.
         if "runs an older version" not in refusal and "runs an older program" not in refusal:
             self.broken.append(f"with {self.runs} a new level was not refused: {refusal!r}")
-        self.check_new_policy_key_is_refused(new[0])
-        self.check_order_key_is_refused(new[0])
-        self.check_search_is_refused(new[0])
+        if released.LEVEL >= 4:
+            self.check_level_4_works(new[0])
+        else:
+            self.check_new_policy_key_is_refused(new[0])
+            self.check_order_key_is_refused(new[0])
+            self.check_search_is_refused(new[0])
         if released.LEVEL >= 3:
             self.check_amqp10_works(new[0])
-            self.check_jms_is_limited(new[0])
+            self.check_jms(new[0])
             self.check_mqtt_works()
             return
         self.check_amqp10_is_refused(new[0])
         self.check_mqtt_is_refused(new[0])
         self.check_stomp_works_without_transactions(new[0])
+
+    def check_level_4_works(self, node):
+        api = management.Management(self.cluster.port(node) + warren_cluster.HTTP_OFFSET)
+        api.do("PUT", "policies/%2F/early",
+               {"pattern": "^early$", "definition": {"delivery-limit-counts-nacks": True}})
+        api.do("PUT", "queues/%2F/early",
+               {"durable": True, "arguments": {"x-order-key": "routing-key"}})
+        api.get("warren/queues/%2F/early/search")
+        api.do("DELETE", "queues/%2F/early")
+        api.do("DELETE", "policies/%2F/early")
 
     def check_new_policy_key_is_refused(self, node):
         api = management.Management(self.cluster.port(node) + warren_cluster.HTTP_OFFSET)
@@ -214,16 +228,18 @@ class Upgrade:
                 self.broken.append(f"an AMQP 1.0 message did not arrive: {outcome}")
             channel.queue_delete("amqp10")
 
-    def check_jms_is_limited(self, node):
-        """What the released version would route wrongly is refused. Selectors work."""
+    def check_jms(self, node):
+        """What a release of level 3 would route wrongly is refused. Selectors work."""
+        is_limited = released.LEVEL < 4
         old = next(one for one in ORDER if self.runs[one] == RELEASED)
         subscriber, publisher = (amqp10_peer.Peer(self.cluster.address(n)) for n in (node, old))
         for peer in (subscriber, publisher):
-            offered = peer.open(desired_capabilities=jms_peer.SOLE_CONNECTION).offered_capabilities
-            if jms_peer.SOLE_CONNECTION in offered.elements:
-                self.broken.append("unique client ids were promised below level 4")
+            offered = peer.open(container_id=str(time.time_ns()),
+                                desired_capabilities=jms_peer.SOLE_CONNECTION).offered_capabilities
+            if (jms_peer.SOLE_CONNECTION in offered.elements) == is_limited:
+                self.broken.append(f"wrong capabilities at level {released.LEVEL}: {offered}")
             peer.begin()
-        for options in ({"name": "durable"}, {"no_local": True}):
+        for options in ({"name": "durable"}, {"no_local": True}) if is_limited else ():
             link = jms_peer.subscribe(subscriber, "jms", **options)
             if link.attached.source or "level_4" not in link.expect("detach").error.description:
                 self.broken.append(f"a subscription with {options} was not refused with the remedy")

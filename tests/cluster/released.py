@@ -18,20 +18,32 @@ import released_units
 
 COMMITS = {1: "395b6eb640f14e22666653f9853f94008d369496",
            2: "0d92d3d5c75aaa852993bc1a113ce7b5b66c9bc0",
-           3: "7f3cdb92efd48352397ceb7dc7ce756ce8830fcf"}
+           3: "7f3cdb92efd48352397ceb7dc7ce756ce8830fcf",
+           4: "76601ea74b120bc4ee41d126d884f92031d4afef"}
 LEVEL = int(os.environ.get("WARREN_TEST_RELEASED_LEVEL") or max(COMMITS))
 COMMIT = COMMITS[LEVEL]
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HISTORY_IS_MISSING = 77  # ctest counts it as skipped
 # The compiler is about a fifth faster with jemalloc and huge pages.
 FAST_ALLOCATOR = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "thp:always,metadata_thp:always"}
-# The tests put load only on the path of a message, so the other libraries are not optimised.
+# The tests put load only on the path of an AMQP 0-9-1 message, so the rest is not optimised.
 UNOPTIMISED = """
 foreach(library auth_backends config http json prometheus shovel node)
   if(TARGET ${library})
     target_compile_options(${library} PRIVATE -O0)
   endif()
 endforeach()
+"""
+# Also removes the release's own link order, which has some of these libraries first.
+UNOPTIMISED_FROM_LEVEL_4 = """
+foreach(library auth catalog_group history inspect jobs federation amqp_client net tls selector
+                records amqp10_codec amqp10 mqtt_codec mqtt_state mqtt_session mqtt stomp_codec
+                stomp stream_protocol_codec stream_protocol kafka_codec kafka_groups kafka)
+  target_compile_options(${library} PRIVATE -O0)
+endforeach()
+get_target_property(sources warren-server SOURCES)
+list(FILTER sources EXCLUDE REGEX TARGET_OBJECTS)
+set_property(TARGET warren-server PROPERTY SOURCES ${sources})
 """
 # The linker keeps the first copy of an inline function, which must be an optimised one.
 OPTIMISED_FIRST = """
@@ -84,6 +96,8 @@ def configure(source):
             rules.write(OPTIMISED_FIRST + SHARED_HEADERS)
             for folder in (source / "raft", source / "storage", *source.glob("broker/**/")):
                 released_units.combine(folder)
+        if LEVEL >= 4:
+            rules.write(UNOPTIMISED_FROM_LEVEL_4 + OPTIMISED_FIRST)
     without_profile = ["-DWARREN_PGO=off"] if LEVEL >= 3 else []
     run("cmake", "--preset", "release", "--log-level=WARNING", *without_profile,
         f"-DCMAKE_CXX_FLAGS_RELWITHDEBINFO={LIGHT_OPTIMISATION} -w", cwd=source)

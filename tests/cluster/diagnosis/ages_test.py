@@ -263,6 +263,7 @@ def test_ages_survive_a_failover_a_restart_and_a_move(cluster):
 
 @pytest.mark.skipif(released.LEVEL < 2,
                     reason="not applicable: the first release does not report queue lengths")
+@pytest.mark.skipif(released.LEVEL >= 4, reason="not applicable: the release reports ages")
 def test_what_a_released_node_cannot_report_is_null(fleet: Fleet) -> None:
     try:
         old, _, new = fleet.start(3, server=released.server())

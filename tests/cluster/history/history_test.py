@@ -211,7 +211,9 @@ def test_a_released_node_shares_the_cluster_and_the_data_directory(fleet):
     at = await_sample(new, 2, "q8")
     overview = sampled(new, "overview")
     totals = values(overview["queue_totals"]["messages_details"])
-    assert totals[at] == 16 and min(totals) > upgraded
+    assert totals[at] == 16
+    if released.LEVEL < 4:  # later releases record samples too
+        assert min(totals) > upgraded
     assert values(overview["message_stats"]["publish_details"])[at] == 16
     assert [lengths(new, f"q{group}")[at] for group in range(1, 9)] == [2] * 8
 

@@ -2,6 +2,7 @@
 
 import json
 
+import released
 from fleet import Fleet
 from secret_test import released_server
 
@@ -16,9 +17,16 @@ def test_a_dry_run_changes_nothing_and_does_not_guess(fleet: Fleet) -> None:
         channel.confirm_delivery()
         channel.queue_declare("q", exclusive=True)
         channel.basic_publish("", "q", b"kept")
-        assert "too old" in old.ctl(*DRY_RUN, code=69)
         [row] = json.loads(new.ctl(*DRY_RUN, "--formatter", "json"))["queues"]
-        assert (row["accuracy"], row["dropped"]) == ("unknown", None)
+        if released.LEVEL < 4:
+            assert (row["accuracy"], row["dropped"]) == ("unknown", None)
+            assert "too old" in old.ctl(*DRY_RUN, code=69)
+        else:
+            assert (row["accuracy"], row["dropped"]) == ("exact", 1)
+            assert old.rows(*DRY_RUN)["queues"] == [row]
         assert old.rows("list_policies") == []
         assert channel.basic_get("q")[2] == b"kept"
-    assert "needs feature level 4" in new.ctl("list_mqtt_sessions", code=65)
+    if released.LEVEL < 4:
+        assert "needs feature level 4" in new.ctl("list_mqtt_sessions", code=65)
+    else:
+        assert new.rows("list_mqtt_sessions") == []

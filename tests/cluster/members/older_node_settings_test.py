@@ -1,5 +1,7 @@
 """Settings that the released program lacks, in a cluster with one node of that release."""
 
+import pytest
+import released
 from fleet import wait_until
 from secret_test import released_server
 
@@ -14,6 +16,7 @@ SLOW_TO_LEAD = ("raft.election_timeout_min_ms = 20000", "raft.election_timeout_m
                 "routing.lease_ms = 21000")
 
 
+@pytest.mark.skipif(released.LEVEL >= 4, reason="not applicable: the release has these settings")
 def test_they_work_without_a_format_that_it_cannot_read(fleet):
     one, two, old = fleet.nodes[:3]
     old.start(*fleet.founders(3), *SLOW_TO_LEAD, server=released_server())

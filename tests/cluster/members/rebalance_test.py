@@ -9,6 +9,7 @@ import threading
 from collections.abc import Iterator
 
 import pytest
+import released
 from backup_pause import backup_pause
 from fleet import SECRET, Fleet, Node, wait_until
 from management import Management
@@ -271,7 +272,11 @@ def test_a_cluster_with_a_released_node_spreads_imports_and_leaders(fleet: Fleet
     with busy(old, "hot", 3, observer=first):
         second.ctl("rebalance")
         assert len(led(first, "hot")) == 3
-    assert "feature level" in first.ctl("rebalance", "--move-queues", code=REFUSED)
-    assert "feature level" in first.ctl("move_queue", "hot-0", 2, code=REFUSED)
-    assert "too old" in old.ctl("rebalance", "--plan", code=USAGE)
+    if released.LEVEL < 4:
+        assert "feature level" in first.ctl("rebalance", "--move-queues", code=REFUSED)
+        assert "feature level" in first.ctl("move_queue", "hot-0", 2, code=REFUSED)
+        assert "too old" in old.ctl("rebalance", "--plan", code=USAGE)
+    else:
+        first.ctl("move_queue", "hot-0", 2)
+        old.ctl("rebalance", "--plan")
     old.ctl("rebalance")

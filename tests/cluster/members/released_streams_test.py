@@ -41,6 +41,15 @@ def check_it_continues(node: Node, old: list[tuple[int, bytes]]) -> None:
         assert peer.receive(len(old) + 1) == [*old, (6, b"new")]
 
 
+def restore_batches(node: Node, backup: pathlib.Path) -> None:
+    """The node is at the released level, and has no stream afterwards."""
+    if released.LEVEL < 4:
+        assert "enable_feature_flag" in node.ctl("restore", backup, code=65)
+    else:
+        assert "Restored 6 messages" in node.ctl("restore", backup)
+        node.ctl("delete_queue", STREAM)
+
+
 def test_streams_keep_their_offsets_and_take_batches(fleet: Fleet, tmp_path: pathlib.Path) -> None:
     source, target = fleet.nodes[:2]
     has_backups = released.LEVEL >= 3
@@ -55,9 +64,8 @@ def test_streams_keep_their_offsets_and_take_batches(fleet: Fleet, tmp_path: pat
         return
 
     source.ctl("backup", "--share", 100, tmp_path / "new")
-    assert "enable_feature_flag" in target.ready().ctl("restore", tmp_path / "new", code=65)
-    target.kill().start(*stream_settings(target)).ready()
-    assert "enable_feature_flag" in target.ctl("restore", tmp_path / "new", code=65)
+    restore_batches(target.ready(), tmp_path / "new")
+    restore_batches(target.kill().start(*stream_settings(target)).ready(), tmp_path / "new")
     assert Management(target.port + HTTP_OFFSET).get("queues") == []
     target.ctl("enable_feature_flag", "all")
     assert "Restored 5 messages" in target.ctl("restore", tmp_path / "old")
@@ -81,7 +89,9 @@ def test_a_migration_names_what_a_released_version_cannot_keep(fleet: Fleet) -> 
     assert Management(newer.port + HTTP_OFFSET).get(f"{offsets}?columns=consumer,offset") == [
         {"consumer": "app", "offset": 3}]
     check_it_continues(newer, old)
-    if released.LEVEL >= 3:
+    if released.LEVEL >= 4:
+        move(newer, older_target, 0)
+    elif released.LEVEL == 3:
         assert "too old to keep the offsets" in move(newer, older_target, 65)
 
 

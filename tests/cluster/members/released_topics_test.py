@@ -1,6 +1,7 @@
 """After a rolling upgrade, the streams of a released version are Kafka's topics."""
 
 import pytest
+import released
 from fleet import Fleet, Node
 from kafka_client import METADATA, KafkaClient
 from kafka_cluster import KAFKA_OFFSET
@@ -47,7 +48,7 @@ def write_and_read(client: KafkaClient) -> None:
             f"old {stream}".encode(), f"mixed {stream}".encode(), b"new"]
 
 
-def test_kafka_waits_for_the_finalized_upgrade_and_then_has_the_old_streams(fleet: Fleet) -> None:
+def test_kafka_waits_for_level_4_and_then_has_the_old_streams(fleet: Fleet) -> None:
     one, two, three = fleet.start(3, QUIET, server=released_server())
 
     def upgrade(node: Node) -> None:
@@ -59,9 +60,13 @@ def test_kafka_waits_for_the_finalized_upgrade_and_then_has_the_old_streams(flee
     declare(one)
     publish(one, "old")
     upgrade(one)
-    with connect(one) as client, pytest.raises(Closed):
-        client.brokers()
-    one.says("Kafka's protocol needs a finalized upgrade")
+    with connect(one) as client:
+        if released.LEVEL < 4:
+            with pytest.raises(Closed):
+                client.brokers()
+            one.says("Kafka's protocol needs a finalized upgrade")
+        else:
+            wait_until(lambda: len(client.brokers()) == 1, what="the upgraded node's address")
     publish(three, "mixed")
     upgrade(two)
     upgrade(three)

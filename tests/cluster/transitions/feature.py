@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from random import Random
 from typing import TYPE_CHECKING, Any
 
+import released
 from comparison import Loss
 from protocol_clients import content, mqtt
 from protocol_clients.amqp091 import Amqp091
@@ -25,7 +26,9 @@ Probe = tuple[str, str, dict[str, Any]]  # exchange, routing key, properties
 
 PUBLISHERS = (Amqp091, Amqp10, Mqtt, Stomp)
 ONLY_WARREN = (WARREN, RELEASED)
+FROM_LEVEL_4 = ONLY_WARREN if released.LEVEL >= 4 else (WARREN,)
 BACKUPS = ("backup", "released_backup")
+BACKUPS_OF_LEVEL_3 = ("released_backup",) if released.LEVEL == 3 else ()
 DAY_MS = 86_400_000
 # The timers of start_timers() end within this time, which is often during the transition.
 TIMERS_S = 6

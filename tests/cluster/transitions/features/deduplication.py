@@ -1,12 +1,12 @@
 """The keys and sequence numbers that queues remember, also of messages that they no longer have."""
 
 from comparison import Loss
-from feature import MESSAGES, ONLY_WARREN, Feature, Observations
+from feature import BACKUPS_OF_LEVEL_3, MESSAGES, ONLY_WARREN, Feature, Observations
 
 
 class Deduplication(Feature):
     products = ONLY_WARREN
-    losses = (Loss(["released_backup"], "operate/upgrade.md#from-030",
+    losses = (Loss(BACKUPS_OF_LEVEL_3, "operate/upgrade.md#from-030",
                    "A backup of 0.3.0 has no deduplication state.", "^messages > repeated"),)
 
     def send(self, number: int) -> None:

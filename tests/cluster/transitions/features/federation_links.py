@@ -2,16 +2,16 @@
 
 import re
 
-from feature import ROUTING, Feature, Observations
+from feature import FROM_LEVEL_4, ROUTING, Feature, Observations
 from protocol_clients import content
 from protocol_clients.amqp091 import Amqp091
-from running_broker import WARREN, api_path
+from running_broker import api_path
 from timing import HANG_S
 from warren_cluster import wait_until
 
 
 class FederationLinks(Feature):
-    products = (WARREN,)
+    products = FROM_LEVEL_4
 
     def build(self) -> None:
         self.upstream_vhost = self.add_vhost()

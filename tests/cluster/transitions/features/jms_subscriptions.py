@@ -1,9 +1,8 @@
 """Durable JMS subscriptions without a consumer: shared or not, with a selector and noLocal."""
 
 import jms_peer
-from feature import ROUTING, SESSIONS, Feature, Observations
+from feature import FROM_LEVEL_4, ROUTING, SESSIONS, Feature, Observations
 from protocol_clients import amqp10, content
-from running_broker import WARREN
 
 SUBSCRIPTIONS = {"all": ((), {}), "red/own": ((), {"selector": "colour = 'red'"}),
                  "others": ((), {"no_local": True}),
@@ -11,7 +10,7 @@ SUBSCRIPTIONS = {"all": ((), {}), "red/own": ((), {"selector": "colour = 'red'"}
 
 
 class JmsSubscriptions(Feature):
-    products = (WARREN,)
+    products = FROM_LEVEL_4
 
     def connect(self, client_id: str):
         return amqp10.open_session(self.broker, self.vhost, container_id=client_id,

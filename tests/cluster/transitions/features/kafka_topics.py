@@ -1,9 +1,9 @@
 """Kafka's topics with their settings and records, a producer's sequence, and a group's offsets."""
 
-from feature import DEFINITIONS, MESSAGES, Feature, Observations
+from feature import DEFINITIONS, FROM_LEVEL_4, MESSAGES, Feature, Observations
 from kafka_client import KafkaClient
 from kafka_peer import Record
-from running_broker import WARREN, api_path
+from running_broker import api_path
 
 SETTINGS = {"retention.ms": "-1", "retention.bytes": "5000000000", "max.message.bytes": "70000"}
 # The cleaner must not change the records between two observations.
@@ -12,7 +12,7 @@ PRODUCER = {"producer_id": 4711, "producer_epoch": 2}
 
 
 class KafkaTopics(Feature):
-    products = (WARREN,)
+    products = FROM_LEVEL_4
 
     def connect(self) -> KafkaClient:
         return KafkaClient(self.broker.kafka_address).log_in(f"{self.vhost}:guest")

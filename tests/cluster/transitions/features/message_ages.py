@@ -2,8 +2,8 @@
 
 import time
 
-from feature import MESSAGES, Feature, Observations
-from running_broker import WARREN, api_path
+from feature import FROM_LEVEL_4, MESSAGES, Feature, Observations
+from running_broker import api_path
 from warren_cluster import wait_until
 
 # An age is rounded down, and a change of leader may shift the time a little.
@@ -11,7 +11,7 @@ TOLERANCE_S = 2
 
 
 class MessageAges(Feature):
-    products = (WARREN,)
+    products = FROM_LEVEL_4
 
     def build(self) -> None:
         self.queue = self.add_queue()

@@ -4,7 +4,7 @@ import time
 
 import mqtt_peer
 from comparison import Loss
-from feature import SESSIONS, TIMERS_S, Feature, Observations
+from feature import BACKUPS, BACKUPS_OF_LEVEL_3, SESSIONS, TIMERS_S, Feature, Observations
 from protocol_clients import content, mqtt
 from warren_cluster import wait_until
 
@@ -14,9 +14,9 @@ DISCONNECT_WITH_WILL = 4
 class MqttWills(Feature):
     losses = (Loss(["export"], "migrate/definitions.md#what-an-import-does",
                    "Definitions have no sessions."),
-              Loss(["released_backup"], "operate/upgrade.md#from-030",
+              Loss(BACKUPS_OF_LEVEL_3, "operate/upgrade.md#from-030",
                    "A backup of 0.3.0 has no wills."),
-              Loss(["backup"], "operate/backup.md#what-a-backup-holds",
+              Loss(BACKUPS, "operate/backup.md#what-a-backup-holds",
                    "A will that is sent during a backup can be sent again.", " again$"))
 
     def leave_with_will(self, label: str, delay_s: int) -> str:

@@ -1,12 +1,11 @@
 """Queues that order by routing key, header and group, with messages of every protocol."""
 
-from feature import MESSAGES, Feature, Observations
+from feature import FROM_LEVEL_4, MESSAGES, Feature, Observations
 from protocol_clients import content
-from running_broker import WARREN
 
 
 class OrderedQueues(Feature):
-    products = (WARREN,)
+    products = FROM_LEVEL_4
 
     def build(self) -> None:
         self.queues = [self.add_queue({"x-order-key": source})

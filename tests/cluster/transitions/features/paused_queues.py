@@ -1,12 +1,12 @@
 """Paused queues, and one that was resumed."""
 
 from comparison import Loss
-from feature import MESSAGES, Feature, Observations
-from running_broker import WARREN, api_path
+from feature import FROM_LEVEL_4, MESSAGES, Feature, Observations
+from running_broker import api_path
 
 
 class PausedQueues(Feature):
-    products = (WARREN,)
+    products = FROM_LEVEL_4
     losses = (Loss(["export"], "operate/pause.md#restarts-and-backups",
                    "Exported definitions have no pauses."),)
 

@@ -1,12 +1,11 @@
 """A vhost that stores more than its limit max-stored-bytes."""
 
-from feature import LIMITS, MESSAGES, Feature, Observations
-from running_broker import WARREN
+from feature import FROM_LEVEL_4, LIMITS, MESSAGES, Feature, Observations
 from warren_cluster import wait_until
 
 
 class StorageLimits(Feature):
-    products = (WARREN,)
+    products = FROM_LEVEL_4
 
     def build(self) -> None:
         self.vhost = self.add_vhost()

@@ -1,13 +1,12 @@
 """Streams with batches of the stream protocol, stored offsets and publishers' sequences."""
 
-from feature import MESSAGES, SESSIONS, Feature, Observations
+from feature import FROM_LEVEL_4, MESSAGES, SESSIONS, Feature, Observations
 from protocol_clients import content
-from running_broker import WARREN
 from stream_peer import Code, StreamPeer, message, sized, sub_entry
 
 
 class StreamBatches(Feature):
-    products = (WARREN,)
+    products = FROM_LEVEL_4
 
     def connect(self) -> StreamPeer:
         return StreamPeer(self.broker.stream_address).log_in(vhost=self.vhost)
