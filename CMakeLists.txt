@@ -39,6 +39,7 @@ find_program(LLD NAMES ld.lld-19 ld.lld)
 if(LLD AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_link_options(-fuse-ld=lld)
 endif()
+add_link_options(LINKER:--build-id)  # by which a node knows that a crash was another build's
 
 # The programs contain no path of the build machine, and all checkouts share one cache.
 add_compile_options("$<$<COMPILE_LANGUAGE:C,CXX>:-ffile-prefix-map=${CMAKE_SOURCE_DIR}=.>")

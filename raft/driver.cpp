@@ -267,6 +267,10 @@ void Driver::cancel_restore(GroupId group) {
   if (Raft* raft = touch(group)) raft->cancel_restore();
 }
 
+void Driver::replay_after(GroupId group, Index index) {
+  touch(group)->replay_after(index);
+}
+
 MemberId Driver::self(GroupId group) const {
   const Group* found = find(group);
   return found == nullptr ? MemberId() : found->raft->self();

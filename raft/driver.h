@@ -79,6 +79,8 @@ class Driver {
   bool begin_restore(GroupId group, const SnapshotMeta& meta);
   void restore_snapshot(GroupId group, const SnapshotMeta& meta);
   void cancel_restore(GroupId group);
+  // For a host that has ignored the entries above `index`: they are applied again. Not in a turn.
+  void replay_after(GroupId group, Index index);
 
   MemberId self(GroupId group) const;                         // nobody: no such group here
   Status status(GroupId group) const;                         // REQUIRES: contains(group)

@@ -8,6 +8,7 @@
 //                                                         stable (durable here) anywhere ≤ last
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -50,6 +51,8 @@ class Log {
   void commit_to(Index index);  // REQUIRES: index <= last(); lower ones change nothing
   // The next committed entries to apply, at least one if there is one; counts them as applied.
   std::vector<Entry> take_committed(std::uint64_t max_bytes);
+  // The entries above `index` are handed out again. REQUIRES: they are not compacted.
+  void replay_after(Index index) { applied_ = std::min(applied_, index); }
   bool has_committed() const { return applied_ < commit_; }
   std::uint64_t uncommitted_bytes() const { return uncommitted_bytes_; }
 

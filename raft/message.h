@@ -49,7 +49,8 @@ struct Message {
                   // hint
   Index commit;   // append: the leader's commit; heartbeat: at most what the follower matches;
                   // tail_answer
-  Index hint;     // append_reply on reject: where to try next
+  Index hint;     // append_reply on reject: where to try next; heartbeat_reply, set by the host:
+                  // it asks for a snapshot that includes this index
   bool reject = false;    // votes, append_reply; tail_answer: there is a leader, wait for it;
                           // heartbeat: the follower has committed beyond `hint`, the leader's last;
                           // heartbeat_reply: the sender's disk is stalled (older versions neither

@@ -76,6 +76,7 @@ class Raft {
   bool begin_restore(const SnapshotMeta& meta);
   void restore(const SnapshotMeta& meta);
   void cancel_restore() { restoring_ = false; }
+  void replay_after(Index index) { log_.replay_after(index); }
 
   // What the above made due. The caller does it, in the order that Ready names.
   Ready take_ready();

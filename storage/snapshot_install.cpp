@@ -89,13 +89,14 @@ struct SnapshotInstall::Impl {
     auto* state = log.database_.state();
     batch.Put(state, state_key(StateTag::member, group), encode(self));
     batch.Put(state, state_key(StateTag::snapshot, group), encode(record));
-    batch.Put(state, state_key(StateTag::log_start, group),
-              encode(LogStart{record.meta.index.next(), record.meta.term}));
-    batch.Put(state, state_key(StateTag::installed, group), encode(ranges));
     batch.Delete(state, state_key(StateTag::begun, group));
     batch.DeleteRange(state, part_data_key(group, 0, ""), part_data_key(group, record.number, ""));
     batch.DeleteRange(state, part_index_key(group, 0, ""),
                       part_index_key(group, record.generation, ""));
+    if (record.meta.index <= after) return;
+    batch.Put(state, state_key(StateTag::log_start, group),
+              encode(LogStart{record.meta.index.next(), record.meta.term}));
+    batch.Put(state, state_key(StateTag::installed, group), encode(ranges));
     for (raft::Index index = after.next(); index <= last; index = index.next())
       batch.Delete(log.database_.log(), log_key(group, index, 0));
   }
@@ -156,7 +157,9 @@ void SnapshotInstall::commit(const raft::SnapshotMeta& meta, std::function<void(
                  last = group.last](rocksdb::WriteBatch& batch) {
     impl->fill(batch, self, ranges, last);
   };
-  commit.done = [&log, id = impl_->group, meta, ranges, done = std::move(done)] {
+  commit.done = [&log, id = impl_->group, meta, ranges, keeps_log = meta.index <= impl_->after,
+                 done = std::move(done)] {
+    if (keeps_log) return log.post_(done);
     log.post_([&log, id, meta, ranges, done] {
       log.on_installed(id, meta, ranges);
       done();

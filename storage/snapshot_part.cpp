@@ -37,4 +37,14 @@ std::optional<std::string> read_snapshot_part(Database& database, raft::GroupId 
   return std::nullopt;
 }
 
+std::set<std::string> snapshot_part_keys(Database& database, raft::GroupId group) {
+  const StateCopy& copy = StateCopy::of(database);
+  const auto record = decode_snapshot(copy.get(state_key(StateTag::snapshot, group)).value_or(""));
+  std::set<std::string> keys;
+  if (!record) return keys;
+  for (const auto& [key, number] : copy.with_prefix(part_index_key(group, record->generation, "")))
+    keys.insert(key);
+  return keys;
+}
+
 }  // namespace warren::storage

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -71,6 +72,8 @@ class SnapshotReader {
 std::optional<std::string> read_snapshot_part(Database& database, raft::GroupId group,
                                               std::string_view key);
 
+std::set<std::string> snapshot_part_keys(Database& database, raft::GroupId group);
+
 // Takes a snapshot streamed by the leader. Dropped before commit(): as if never begun.
 class SnapshotInstall {
  public:
@@ -83,7 +86,8 @@ class SnapshotInstall {
   // put. Always calls it, this object dropped or not. One at a time.
   void when_room(std::function<void()> then);
   // Replaces machine and log; the log then starts empty at meta.index + 1. `done` comes on the
-  // reactor, after the GroupLog has turned to it.
+  // reactor, after the GroupLog has turned to it. A snapshot that ends at or below `after`
+  // replaces only the machine.
   void commit(const raft::SnapshotMeta& meta, std::function<void()> done);
 
  private:

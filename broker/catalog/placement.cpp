@@ -6,6 +6,7 @@
 
 #include "broker/base/check.h"
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/failed_groups.h"
 #include "broker/catalog/snapshot.h"
 
 namespace warren::catalog {
@@ -74,7 +75,9 @@ bool is_queue_group(const Tables& tables, GroupId group) {
 }
 
 std::optional<GroupId> choose_group(const Tables& tables, NodeId declaring) {
-  const auto groups = queue_groups(tables);
+  auto groups = queue_groups(tables);
+  const auto has_failed = [&](const GroupInfo* one) { return !takes_new_queues(tables, one->id); };
+  if (!std::ranges::all_of(groups, has_failed)) std::erase_if(groups, has_failed);
   for (const GroupInfo* group : groups) {
     const bool own = !group->desired.empty() && group->desired.front().node == declaring;
     if (own && load_of(tables, group->id) < group_fill_limit) return group->id;
@@ -88,7 +91,8 @@ std::optional<GroupId> choose_group(const Tables& tables, NodeId declaring) {
 std::optional<GroupId> choose_led_group(const Tables& tables, std::span<const GroupId> led) {
   std::optional<GroupId> first;
   for (const GroupId group : led)
-    if (is_queue_group(tables, group) && load_of(tables, group) < group_fill_limit)
+    if (is_queue_group(tables, group) && takes_new_queues(tables, group) &&
+        load_of(tables, group) < group_fill_limit)
       first = first ? std::min(*first, group) : group;
   return first;
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/failed_groups.h"
 #include "broker/catalog/placement.h"
 
 namespace warren::catalog {
@@ -53,6 +54,7 @@ Candidates candidates_for(const Tables& tables, const PlacementRequest& request)
   const auto is_led = [&](const Candidate& one) {
     return std::ranges::count(request.led, one.group) != 0;
   };
+  narrow(all, [&](const Candidate& one) { return takes_new_queues(tables, one.group); });
   narrow(all, is_led);
   // A group that the node leads only in place of another node will move back.
   narrow(all, [&](const Candidate& one) { return one.leader == request.leader; });
@@ -118,7 +120,9 @@ std::optional<GroupId> QueuePlacer::choose(const Tables& tables, const DeclareQu
                                            const PlacementRequest& request,
                                            QueueCounts siblings) const {
   const auto related = affinities_.find({command.vhost, affinity_of(command.arguments)});
-  if (related != affinities_.end()) return related->second.begin()->first;
+  if (related != affinities_.end())
+    for (const auto& [group, count] : related->second)
+      if (takes_new_queues(tables, group)) return group;
 
   const Candidates candidates = candidates_for(tables, request);
   if (candidates.empty()) return std::nullopt;

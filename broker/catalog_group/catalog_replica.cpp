@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "broker/raft_group/group.h"
+
 namespace warren::catalog_group {
 
 namespace {
@@ -60,16 +62,15 @@ void CatalogReplica::publish(catalog::Effects effects) {
   publish_(catalog_, std::move(effects));
 }
 
-std::shared_ptr<const catalog::Snapshot> CatalogReplica::preview(
-    const std::vector<raft::Entry>& entries) const {
-  if (entries.empty()) return state_->catalog().snapshot();
-  CatalogState state = *state_;
+std::shared_ptr<const catalog::Snapshot> CatalogReplica::preview(raft_group::Group& group) const {
+  std::optional<CatalogState> copy;
   CatalogApplied unused;
-  for (const raft::Entry& entry : entries)
-    if (entry.kind == raft::EntryKind::command &&
-        !state.apply(EntryIndex(entry.index.value), entry.bytes(), unused))
-      break;
-  return state.catalog().snapshot();
+  group.preview([&](const raft::Entry& entry) {
+    if (!copy) copy.emplace(*state_);
+    return entry.kind != raft::EntryKind::command ||
+           copy->apply(EntryIndex(entry.index.value), entry.bytes(), unused).has_value();
+  });
+  return (copy ? *copy : *state_).catalog().snapshot();
 }
 
 void CatalogReplica::lead(Term, Stamp begin, BootTime now) {

@@ -11,6 +11,10 @@
 #include "broker/catalog_group/catalog_observer.h"
 #include "broker/raft_group/replica.h"
 
+namespace warren::raft_group {
+class Group;
+}
+
 namespace warren::catalog_group {
 
 class CatalogReplica final : public raft_group::Replica {
@@ -45,9 +49,8 @@ class CatalogReplica final : public raft_group::Replica {
   CatalogLeader* leader() const { return leader_.get(); }
   Leases& leases() { return leases_; }
   const std::vector<NodeId>& living_nodes() const { return living_; }
-  // Returns the catalog as it would be if `entries`, which follow the last applied entry, were
-  // committed.
-  std::shared_ptr<const catalog::Snapshot> preview(const std::vector<raft::Entry>& entries) const;
+  // Returns the catalog as it would be if the whole log of its group were committed.
+  std::shared_ptr<const catalog::Snapshot> preview(raft_group::Group& group) const;
 
  private:
   void publish(catalog::Effects effects);

@@ -53,6 +53,7 @@ std::span<const Subject> subjects() {
       {"Connections", connection_commands(), {ctl}},
       {"Definitions", definition_commands(), {ctl}},
       {"Backup and restore", backup_commands(), {}},
+      {"Failed Raft groups", failed_group_commands(), {}},
       {"Migration", move_commands(), {ctl}},
       {"This node", node_commands(), {ctl}},
       {"The cluster", member_commands(), {ctl}},

@@ -51,7 +51,8 @@ std::span<const Command> status_commands(), node_commands(), check_commands(),
     diagnostic_commands();
 std::span<const Command> listing_commands(), user_commands(), vhost_commands(), policy_commands();
 std::span<const Command> queue_commands(), connection_commands(), stream_commands(),
-    definition_commands(), backup_commands(), retained_commands(), stored_session_commands();
+    definition_commands(), backup_commands(), failed_group_commands(), retained_commands(),
+    stored_session_commands();
 std::span<const Command> message_commands(), stream_listing_commands(), kafka_commands(),
     federation_commands();
 std::span<const Command> member_commands(), upgrade_commands(), replica_commands(),

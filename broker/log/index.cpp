@@ -172,9 +172,11 @@ bool Index::add_page(Ordinal from, std::string bytes) const {
   return !missing_page(from) || store_->keep(*page_after(from), std::move(bytes));
 }
 
+// A page that cannot be read is left out, so it stays in the snapshot as it is.
 void Index::encode_pages(std::vector<StatePart>& parts) const {
   for (const std::shared_ptr<Page>& page : pages_)
-    parts.push_back({page->summary.key(), *store_->load(page)});
+    if (page->bytes || store_->keep(page, part_reader()(page->summary.key()).value_or("")))
+      parts.push_back({page->summary.key(), *page->bytes});
 }
 
 void Index::encode(ByteWriter& out) const {

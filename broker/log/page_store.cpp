@@ -29,8 +29,8 @@ const std::shared_ptr<const std::string>& PageStore::load(const std::shared_ptr<
   if (page->bytes) return page->bytes;
   auto bytes = reader_(page->summary.key());
   CHECK(bytes && keep(page, *std::move(bytes)),
-        "stream {}: its index from offset {} on cannot be read, so the store is damaged. If the "
-        "other nodes have a quorum, move the store directory away and start this node again",
+        "stream {}: its index from offset {} on is damaged, and no other node has provided a copy. "
+        "Start this node again: its replica then waits for the snapshot of another",
         page->summary.stream, page->summary.first);
   return page->bytes;
 }

@@ -9,6 +9,7 @@
 #include "broker/auth/backend.h"
 #include "broker/net/listener.h"
 #include "broker/service/reactor_contexts.h"
+#include "raft/types.h"
 
 namespace warren {
 
@@ -21,6 +22,8 @@ struct ClientProtocol {
 struct Extensions {
   std::vector<ClientProtocol> protocols;
   std::vector<std::shared_ptr<auth::Backend>> auth_backends;  // tried after the catalog's users
+  // Runs as a part of applying each log entry, so that a test can inject a bug. May be empty.
+  std::function<void(GroupId, const raft::Entry&)> observe_entry{};
 };
 
 }  // namespace warren

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/catalog/commands/command_codec.h"
+#include "broker/cluster/failures/failed_group.h"
 #include "broker/cluster/placement/quorum_report.h"
 #include "broker/cluster/placement/replica_inventory.h"
 #include "broker/node/alarms/resource_watch.h"
@@ -378,6 +379,20 @@ void Lifecycle::recover(std::vector<NodeId> survivors, Done<void> done) {
   as_member(done, [=, this] {
     cluster::collect_inventory(with_.wire, *lanes_, belonging_.cluster_id, on_inventory);
   });
+}
+
+void Lifecycle::examine_group(GroupId group, Done<inspect::FailedGroup> done) {
+  cluster::examine_group(with_.wire, *with_.node_status.catalog(), group, std::move(done));
+}
+
+void Lifecycle::read_suspended(NodeId node, GroupId group, const std::string& read,
+                               Done<std::string> done) {
+  cluster::read_suspended_replica(with_.wire, node, group, read, std::move(done));
+}
+
+void Lifecycle::give_up_group(GroupId group, EntryIndex saved_through, Done<void> done) {
+  cluster::give_up_group(with_.wire, *with_.node_status.catalog(), group, saved_through,
+                         std::move(done));
 }
 
 // This node applies the order last, because doing so restarts it.

@@ -52,6 +52,10 @@ class Lifecycle final : public http::NodeControl {
   void join(std::string address, Done<void> done) override;
   void assess_losses(Done<http::Losses> done) override;
   void recover(std::vector<NodeId> survivors, Done<void> done) override;
+  void examine_group(GroupId group, Done<inspect::FailedGroup> done) override;
+  void read_suspended(NodeId node, GroupId group, const std::string& read,
+                      Done<std::string> done) override;
+  void give_up_group(GroupId group, EntryIndex saved_through, Done<void> done) override;
 
   void obey(http::NodeOrder order, Done<void> done) override;
   void set_limits(http::ResourceLimits limits, Done<http::ResourceLimits> done) override;

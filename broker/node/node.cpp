@@ -35,6 +35,7 @@
 #include "broker/node/storage_limit/storage_watch.h"
 #include "broker/node/store/cleaner_setup.h"
 #include "broker/node/store/disk_backend.h"
+#include "broker/node/store/failure_file.h"
 #include "broker/node/store/page_files.h"
 #include "broker/node/store/store_disk.h"
 #include "broker/node/store_options.h"
@@ -94,6 +95,21 @@ void log_what_opening_found(const storage::Database& database) {
   }
 }
 
+std::shared_ptr<FailureFile> open_failures(const config::Settings& settings,
+                                           const storage::Identity& identity) {
+  return std::make_shared<FailureFile>(settings.data_dir + "/replica-failures", identity.disk_id());
+}
+
+// A trimmer loads its group's snapshot, which must not be one that crashes.
+storage::MakeTrimmer trimmers_for(const std::shared_ptr<FailureFile>& failures) {
+  return [failures](raft::GroupId group, storage::SnapshotReader& reader) {
+    const auto failure = failures->find(GroupId(group.value));
+    const bool crashes =
+        failure && failure->step.is_snapshot && failure->step.index == reader.meta().index;
+    return crashes ? nullptr : queue_group::EntryTrimmer::make(group, reader);
+  };
+}
+
 cluster::VoteConfig vote_config(const config::Settings& settings, const DataDirectory& directory) {
   return {static_cast<std::uint32_t>(settings.discovery.bootstrap_votes),
           directory.bootstrap_vote(),
@@ -148,12 +164,12 @@ auto auth_outages_of(const config::Settings& settings, const auth_backends::Logi
 Node::Node(config::Settings settings, Extensions extensions)
     : settings_(with_disk_limit(with_memory_limit(std::move(settings)))),
       data_directory_(settings_.data_dir),
-      extra_protocols_(std::move(extensions.protocols)),
+      extensions_(std::move(extensions)),
       local_backend_(std::make_shared<auth::LocalBackend>(catalog_of(status_))),
       login_chains_(auth_backends::make_login_chains(
-          settings_, {local_backend_, std::make_shared<auth::CatalogBackend>(catalog_of(status_)),
-                      std::move(extensions.auth_backends),
-                      std::make_shared<auth::StartupBackend>(has_users_)})) {}
+          settings_,
+          {local_backend_, std::make_shared<auth::CatalogBackend>(catalog_of(status_)),
+           extensions_.auth_backends, std::make_shared<auth::StartupBackend>(has_users_)})) {}
 
 Node::~Node() {
   stop();
@@ -181,11 +197,11 @@ Result<void> Node::open_storage(const std::atomic<bool>& stopping) {
   database_ = std::move(*database);
   committer_ = std::make_unique<storage::Committer>(*database_);
   read_pool_ = std::make_unique<storage::ReadPool>(*database_);
-  space_reclaimer_ =
-      std::make_unique<storage::SpaceReclaimer>(*database_, queue_group::EntryTrimmer::make);
   auto identity = storage::Identity::load(*database_, *committer_);
   if (!identity) return fail(ReplyCode::internal_error, storage::text_of(identity.error()));
   identity_ = std::make_unique<storage::Identity>(std::move(*identity));
+  space_reclaimer_ = std::make_unique<storage::SpaceReclaimer>(
+      *database_, trimmers_for(open_failures(settings_, *identity_)));
   if (auto named = take_name_of_store(); !named) return named;
   auto history = storage::DiskStoreHistory::begin_run(*database_, *committer_);
   if (!history) return fail(ReplyCode::internal_error, storage::text_of(history.error()));
@@ -263,6 +279,8 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
   lanes.leader.observer = &query_server_->watch();
   system_exchanges_ = std::make_unique<SystemExchanges>(settings_, status_, *listings_);
   lanes.catalog_observer = &system_exchanges_->observer();
+  lanes.groups.failures = open_failures(settings_, *identity_);
+  lanes.groups.observe = extensions_.observe_entry;
   lanes.may_lack_replicas = database_->may_lack_replicas();
   const auto run_page_job = [this](PageFiles::Job job) {
     cluster::Lane& lane = backend_->backend().lanes().of(local_group_of(status_.self));
@@ -332,7 +350,7 @@ Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
                                   amqp10::connection_factory(amqp10_settings(settings_))));
   if (!amqp_listener) return amqp_listener;
   listeners_.add(*amqp_listener);
-  for (const ClientProtocol& protocol : extra_protocols_) {
+  for (const ClientProtocol& protocol : extensions_.protocols) {
     auto listener = net::Listener::open(reactors, protocol.listener, limiter,
                                         protocol.make_factory(*contexts_));
     if (!listener) return listener;
@@ -344,7 +362,8 @@ Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
       *definitions_);
   if (auto started = plugins_->start(); !started) return std::unexpected(started.error());
   // A node that no client can connect to does not become ready.
-  if (amqp_options.endpoints.empty() && extra_protocols_.empty() && plugins_->enabled().empty())
+  if (amqp_options.endpoints.empty() && extensions_.protocols.empty() &&
+      plugins_->enabled().empty())
     return amqp_listener;
   health_.set_front_end(
       std::make_shared<inspect::FrontEnd>(service::ClientRegistry(*contexts_), limiter->limit(),

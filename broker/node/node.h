@@ -108,7 +108,7 @@ class Node {
   tls::CertificateWatch certificates_;
   TlsContexts tls_contexts_;
   Health health_{settings_, status_, certificates_};
-  const std::vector<ClientProtocol> extra_protocols_;
+  const Extensions extensions_;
   std::atomic<bool> has_users_{false};  // its catalog is current, and its definitions are imported
   const std::shared_ptr<auth::LocalBackend> local_backend_;
   const Result<auth_backends::LoginChains> login_chains_;  // start() reports the error

@@ -162,11 +162,12 @@ void MetricsRound::read_groups(cluster::Lane& lane) {
     const raft::Status& status = listing.status;
     const raft_group::Group& group = *lane.groups().find(listing.group);
     const raft_group::GroupMeter& meter = group.meter();
-    readings_.groups.push_back(
-        {listing.group, status.is_leader, status.term.value, status.durable.value,
-         status.commit.value, status.applied.value, group.snapshots().index().value,
-         meter.elections(), meter.since_majority(lane.reactor().now()),
-         status.is_leader ? meter.last_commit_time() : BootTime(0), meter.commit_times_ns()});
+    readings_.groups.push_back({listing.group, status.is_leader, status.term.value,
+                                status.durable.value, status.commit.value, status.applied.value,
+                                group.snapshots().index().value, meter.elections(),
+                                meter.since_majority(lane.reactor().now()),
+                                status.is_leader ? meter.last_commit_time() : BootTime(0),
+                                meter.commit_times_ns(), group.is_suspended()});
     const auto add_replica = [&](raft::MemberId member, raft::Index match, bool up) {
       const catalog::NodeInfo* node = readings_.catalog->node(NodeId(member.node));
       const auto named = [&](const prometheus::ReplicaReading& other) {

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "broker/catalog/failed_groups.h"
 #include "broker/runtime/log.h"
 
 namespace warren {
@@ -62,8 +63,10 @@ void ReadinessWatch::look() {
 
 std::string ReadinessWatch::missing_of(const std::vector<inspect::Group>& groups) {
   std::vector<catalog::GroupInfo> wanted;
-  status_.catalog()->for_each_group(
-      [&wanted](const catalog::GroupInfo& group) { wanted.push_back(group); });
+  const auto catalog = status_.catalog();
+  catalog->for_each_group([&](const catalog::GroupInfo& group) {
+    if (!catalog::has_failure_mark(catalog->parameters(), group.id)) wanted.push_back(group);
+  });
   cluster::CatchUp found =
       cluster::look_at_replicas(status_.self, wanted, groups, missed_, status_.abstaining());
   if (reactor_.now() >= started_ + patience_without_leader) found.without_leader.clear();

@@ -50,6 +50,7 @@ struct SnapshotJob {
   bool may_leave_out = false;  // may omit entries that an earlier snapshot delivered
   std::function<void(raft::Index index, bool ok)> sent;  // called on any thread
   std::string to_name = {};                              // only for the log
+  bool state_only = false;  // the receiver has all entries, or refuses the snapshot
 };
 
 // A member, which may be this node, or whichever node listens at an address.

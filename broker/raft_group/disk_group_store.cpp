@@ -99,8 +99,10 @@ bool DiskGroupStore::take_rewrite_request(raft::GroupId group) {
 }
 
 PartReader DiskGroupStore::part_reader(raft::GroupId group) {
-  return [&database = database_, group](const std::string& key) {
-    return storage::read_snapshot_part(database, group, key);
+  return [&database = database_, group, spare = spare_parts_](const std::string& key) {
+    auto part = storage::read_snapshot_part(database, group, key);
+    if (!part && spare) part = spare(group, key);
+    return part;
   };
 }
 

@@ -4,6 +4,8 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -53,7 +55,13 @@ class DiskGroupStore final : public GroupStore {
   Result<void> load_snapshot(
       raft::GroupId group,
       const std::function<Result<void>(const std::string&, const std::string&)>& visit) override;
+  std::set<std::string> part_keys(raft::GroupId group) override {
+    return storage::snapshot_part_keys(database_, group);
+  }
   PartReader part_reader(raft::GroupId group) override;
+  // Where part readers get what the disk cannot provide. Call it before any group is loaded.
+  using PartSource = std::function<std::optional<std::string>(raft::GroupId, const std::string&)>;
+  void set_spare_parts(PartSource source) { spare_parts_ = std::move(source); }
 
   bool has_held_reads(raft::GroupId group, raft::Index index) const {
     return held_.contains({group, index});
@@ -67,6 +75,7 @@ class DiskGroupStore final : public GroupStore {
   storage::Committer& committer_;
   const storage::Post post_;
   storage::GroupLog log_;
+  PartSource spare_parts_;
   // Kept until durable: dropping a writer abandons its snapshot.
   std::map<raft::GroupId, std::unique_ptr<storage::SnapshotWriter>> writers_;
   std::multimap<std::pair<raft::GroupId, raft::Index>, EntryReader> held_;

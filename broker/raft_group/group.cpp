@@ -44,14 +44,28 @@ Group::Group(GroupId id, const GroupContext& context, bool abstains, BootTime no
       leases_(longest_lease(context.config), now),
       reports_(2 * heartbeat_interval(context.config.raft) +
                context.config.raft.rest_ticks * raft_tick_time),
+      suspension_(id, context.config.failures.get()),
       meter_(now),
       lag_(longest_lag(context.config.raft)) {
   status_.abstaining = abstains;
 }
 
 Result<void> Group::load(const raft::StoredGroup& stored, BootTime now) {
-  if (stored.snapshot)
-    if (auto restored = snapshots_.restore(*stored.snapshot); !restored) return restored;
+  suspension_.set_stored_last(stored.last);
+  if (stored.snapshot) {
+    const Step step{stored.snapshot->index, stored.snapshot->term, true};
+    Result<void> restored;
+    if (suspension_.is_blocked(step))
+      suspension_.begin(step);
+    else
+      suspension_.attempt(
+          step, [&] { return (restored = snapshots_.restore(*stored.snapshot)).has_value(); });
+    if (!restored) {
+      if (stored.snapshot->configuration.voters.size() == 1) return restored;
+      snapshots_.reset(raft::Index());
+      suspension_.begin(step, restored.error().text);
+    }
+  }
   time_ = GroupTime(replica_.state().stamp(), context_.store.kept_time(id_),
                     context_.config.boot_id, now);
   return {};
@@ -59,15 +73,68 @@ Result<void> Group::load(const raft::StoredGroup& stored, BootTime now) {
 
 void Group::apply(std::span<const raft::Entry> entries, BootTime now) {
   for (const raft::Entry& entry : entries) {
+    if (installing_ == Install::empty_state) break;
+    if (entry.kind == raft::EntryKind::no_op) no_op_term_ = entry.term;
+    if (entry.bytes().starts_with(reset_marker) && installing_ == Install::none)
+      reset(entry, now);
+    else if (is_suspended())
+      suspension_.on_ignored(entry);
+    else
+      apply_entry(entry, now);
+  }
+  if (!is_suspended()) finish_applying(now);
+}
+
+void Group::apply_entry(const raft::Entry& entry, BootTime now) {
+  const Step step{entry.index, entry.term};
+  // The entry is from an earlier process, so it precedes any no-op with which this one could lead.
+  if (suspension_.is_blocked(step)) {
+    finish_applying(now);
+    suspension_.begin(step);
+    return stop_leading();
+  }
+  suspension_.attempt(step, [&] {
     if (context_.config.observe) context_.config.observe(GroupId(id_.value), entry);
     const Result<void> done = replica_.apply(entry);
     // This version cannot read a committed entry. Continuing would make the replica diverge.
     CHECK(done.has_value(), "group {} entry {}: {}", id_.value, entry.index.value,
           done.error().text);
-    if (entry.kind == raft::EntryKind::no_op) no_op_term_ = entry.term;
-    snapshots_.on_entry(entry);
-    meter_.on_applied(entry.index, now);
+    return true;
+  });
+  snapshots_.on_entry(entry);
+  meter_.on_applied(entry.index, now);
+}
+
+// The result does not depend on the earlier state, so suspended replicas agree with all others.
+void Group::reset(const raft::Entry& entry, BootTime now) {
+  if (!is_suspended()) finish_applying(now);
+  stop_leading();
+  suspension_.end();
+  snapshots_.reset(entry.index);
+  installing_ = Install::empty_state;
+  CHECK(replica_.apply({entry.term, entry.index, raft::EntryKind::no_op, nullptr}).has_value());
+  apply_entry({entry.term, entry.index, entry.kind,
+               std::make_shared<const std::string>(entry.bytes().substr(reset_marker.size()))},
+              now);
+}
+
+void Group::preview(const std::function<bool(const raft::Entry&)>& apply) {
+  if (is_suspended()) return;
+  const raft::Status status = context_.driver.status(id_);
+  bool continues = true;
+  for (const raft::Entry& entry :
+       context_.store.log().entries(id_, status.applied.next(), status.last, UINT64_MAX)) {
+    const Step step{entry.index, entry.term};
+    if (!continues || suspension_.is_blocked(step)) return;
+    // Only a real attempt may clear the record of a crash.
+    suspension_.attempt(step, [&] {
+      continues = apply(entry);
+      return false;
+    });
   }
+}
+
+void Group::finish_applying(BootTime now) {
   time_.on_applied(replica_.state().stamp(), now);
   lag_.on_applied(replica_.state().applied());
   if (replica_.on_applied(now, snapshots_.dead())) snapshots_.on_settled();
@@ -92,7 +159,8 @@ void Group::on_status(const raft::Status& status, Now now) {
 // Once the no-op of the leader's own term is applied, the state includes everything that earlier
 // leaders committed, and only the group's time is still needed.
 bool Group::waits_for_time() const {
-  return status_.is_leader && !replica_.leads() && no_op_term_ == status_.term;
+  return status_.is_leader && !replica_.leads() && no_op_term_ == status_.term && !is_suspended() &&
+         installing_ == Install::none;
 }
 
 void Group::try_to_lead(Now now) {
@@ -124,7 +192,8 @@ void Group::refuse(const session::ToHost& message) {
 
 void Group::on_message(session::ToHost message, BootTime now) {
   if (replica_.leads()) return replica_.on_message(std::move(message), now);
-  if (!status_.is_leader || early_.size() >= max_early_messages) return refuse(message);
+  if (!status_.is_leader || is_suspended() || early_.size() >= max_early_messages)
+    return refuse(message);
   early_.push_back(std::move(message));
 }
 
@@ -180,11 +249,24 @@ void Group::write_progress(raft::Message& message) const {
   if (message.kind == raft::MessageKind::heartbeat_reply ||
       message.kind == raft::MessageKind::append_reply)
     message.wants_commits = has_readers_;
+  if (message.kind != raft::MessageKind::heartbeat_reply || !is_suspended()) return;
+  message.reject = true;  // as with a stalled disk, the leader does not hand over to this replica
+  if (suspension_.takes_snapshots() && installing_ == Install::none)
+    message.hint = suspension_.current()->step.index;
 }
 
 void Group::read_progress(const raft::Message& message, BootTime now) {
   if (message.kind == raft::MessageKind::heartbeat_request && message.term >= status_.term)
     lag_.on_heartbeat(EntryIndex(message.applied.value), replica_.state().applied(), now);
+  // A suspended replica may be the only one that can be elected. It passes its log on, and leaves.
+  if (message.kind == raft::MessageKind::heartbeat_reply && is_suspended() && !message.reject &&
+      message.term == status_.term)
+    context_.driver.transfer(id_, message.from);
+}
+
+bool Group::needs_repair(const raft::Message& message) {
+  return message.kind == raft::MessageKind::heartbeat_reply && message.hint != raft::Index() &&
+         replica_.leads() && snapshots_.provide(message.hint);
 }
 
 // A leader that is cut off steps down within two election timeouts.
@@ -221,8 +303,13 @@ void Group::continue_handover(BootTime now) {
 void Group::tick(BootTime now) {
   if (const auto time = time_.to_keep(context_.config.boot_id, now))
     context_.store.keep_time(id_, *time);
+  if (const raft::Index applied(replica_.state().applied().value);
+      installing_ == Install::empty_state && snapshots_.provide(applied)) {
+    installing_ = Install::none;
+    context_.driver.replay_after(id_, applied);
+  }
   // A local snapshot would overwrite the leader's snapshot that is being received.
-  if (!installing_) snapshots_.tick(status_, now);
+  if (installing_ != Install::with_log && !is_suspended()) snapshots_.tick(status_, now);
 }
 
 // `now` was read before Raft's turn, so it precedes the heartbeat rounds sent in that turn.
@@ -253,22 +340,37 @@ BootTime Group::next_deadline() const {
 
 bool Group::begin_install(const raft::SnapshotMeta& meta) {
   // A local snapshot that is being written finishes soon, and the leader retries.
-  if (has_snapshot_under_way()) return false;
-  return installing_ = context_.driver.begin_restore(id_, meta);
+  if (has_snapshot_under_way() || !suspension_.takes_snapshots()) return false;
+  if (context_.driver.begin_restore(id_, meta)) {
+    installing_ = Install::with_log;
+  } else if (is_suspended() && meta.index >= suspension_.current()->step.index) {
+    const raft::Status status = context_.driver.status(id_);
+    if (meta.index <= status.applied && !status.diverged) installing_ = Install::state_only;
+  }
+  return installing_ != Install::none;
 }
 
-Result<void> Group::finish_install(const raft::SnapshotMeta& meta, BootTime now) {
+void Group::finish_install(const raft::SnapshotMeta& meta, BootTime now) {
   stop_leading();
-  installing_ = false;
-  if (auto restored = snapshots_.restore(meta); !restored) return restored;
+  suspension_.attempt({meta.index, meta.term, true}, [&] {
+    const Result<void> restored = snapshots_.restore(meta);
+    CHECK(restored.has_value(), "group {}: the installed snapshot cannot be read: {}", id_.value,
+          restored.error().text);
+    return true;
+  });
+  suspension_.end();
+  no_op_term_ = raft::Term();
   time_.on_applied(replica_.state().stamp(), now);
-  context_.driver.restore_snapshot(id_, meta);
-  return {};
+  if (std::exchange(installing_, Install::none) == Install::with_log)
+    return context_.driver.restore_snapshot(id_, meta);
+  context_.driver.replay_after(id_, meta.index);
 }
 
+// A reset that was ignored during the install is found again.
 void Group::cancel_install() {
-  installing_ = false;
-  context_.driver.cancel_restore(id_);
+  if (std::exchange(installing_, Install::none) == Install::with_log)
+    return context_.driver.cancel_restore(id_);
+  context_.driver.replay_after(id_, suspension_.current()->step.index);
 }
 
 raft::ProposeResult Group::propose(std::shared_ptr<const std::string> entry) {

@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -17,6 +18,7 @@
 #include "broker/raft_group/replica.h"
 #include "broker/raft_group/replica_lag.h"
 #include "broker/raft_group/snapshots.h"
+#include "broker/raft_group/suspension.h"
 #include "broker/raft_group/voter_reports.h"
 #include "broker/raft_group/wall_clocks.h"
 #include "raft/driver.h"
@@ -37,6 +39,7 @@ struct GroupConfig {
   Milliseconds handover_patience{250};
   // Sees each entry before it is applied. May be empty.
   std::function<void(GroupId, const raft::Entry&)> observe;
+  std::shared_ptr<FailureRecords> failures;  // may be null
 };
 
 // The replica must stay alive until this is called again with the same id.
@@ -59,7 +62,7 @@ class Group final : private Ports {
  public:
   Group(GroupId id, const GroupContext& context, bool abstains, BootTime now);
 
-  // Loads the group's stored state. Fails if its snapshot is damaged.
+  // Loads the group's stored state. Fails if its snapshot is damaged and it has no other voter.
   Result<void> load(const raft::StoredGroup& stored, BootTime now);
 
   // Callbacks from Raft.
@@ -75,10 +78,26 @@ class Group final : private Ports {
   void write_progress(raft::Message& message) const;
   void read_progress(const raft::Message& message, BootTime now);
 
+  // Returns true if the sender is suspended, and should be sent the durable snapshot now.
+  bool needs_repair(const raft::Message& message);
+
+  // Passes the entries that are not applied yet to `apply`, until it returns false or the next one
+  // is known to crash.
+  void preview(const std::function<bool(const raft::Entry&)>& apply);
+  // A suspended replica takes part in Raft, but applies nothing and never starts leading.
+  const Suspension& suspension() const { return suspension_; }
+  // By this node's clock alone.
+  WallOffset own_wall_offset(Now now) const {
+    return time_.known() ? WallOffset::between(now.wall, time_.stamp(now.boot)) : WallOffset();
+  }
+  bool is_suspended() const { return suspension_.current().has_value(); }
+
   // While a follower has readers, its leader announces every commit at once.
   void set_has_readers(bool has_readers) { has_readers_ = has_readers; }
   // False while the replica's state is being replaced, or may be wrong.
-  bool is_readable() const { return !installing_ && !status_.diverged; }
+  bool is_readable() const {
+    return installing_ == Install::none && !status_.diverged && !is_suspended();
+  }
   // True if a reader may wait here, because new entries arrive without much delay.
   bool is_current(BootTime now) const;
 
@@ -93,9 +112,11 @@ class Group final : private Ports {
   // A snapshot from the leader replaces the stored state between begin_install() and
   // finish_install(). begin_install() returns false if that is not possible now.
   bool begin_install(const raft::SnapshotMeta& meta);
-  Result<void> finish_install(const raft::SnapshotMeta& meta, BootTime now);
+  void finish_install(const raft::SnapshotMeta& meta, BootTime now);
   void cancel_install();
-  bool has_snapshot_under_way() const { return installing_ || snapshots_.writing(); }
+  bool has_snapshot_under_way() const {
+    return installing_ != Install::none || snapshots_.writing();
+  }
 
   Replica& replica() const { return replica_; }
   const GroupMeter& meter() const { return meter_; }
@@ -110,11 +131,17 @@ class Group final : private Ports {
   void send_heartbeats() override { context_.driver.read_index(id_, 0); }
   WallOffset wall_offset() const override { return wall_clocks_.offset(); }
 
+  // A suspended replica that has the entries of a snapshot keeps its log. After a reset, no
+  // entry is applied until the empty state is durable.
+  enum class Install : std::uint8_t { none, with_log, state_only, empty_state };
   struct Handover {
     raft::MemberId to;
     BootTime deadline;  // `never` once Raft's transfer has started
   };
 
+  void apply_entry(const raft::Entry& entry, BootTime now);
+  void reset(const raft::Entry& entry, BootTime now);
+  void finish_applying(BootTime now);
   void report_absences(BootTime now);
   void continue_handover(BootTime now);
   bool waits_for_time() const;
@@ -136,7 +163,8 @@ class Group final : private Ports {
   TimeInquiry inquiry_;  // used after an election, until the group's time is known
   WallClocks wall_clocks_;
   raft::Term time_received_in_;  // the last term whose leader has sent the group's time
-  bool installing_ = false;
+  Install installing_ = Install::none;
+  Suspension suspension_;
   GroupMeter meter_;
   ReplicaLag lag_;
   bool has_readers_ = false;

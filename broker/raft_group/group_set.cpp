@@ -88,8 +88,17 @@ void GroupSet::receive(std::vector<raft::Message> messages, BootTime now) {
       group->read_time(message, now);
       group->read_lease(message, now);
       group->read_progress(message, now);
+      if (group->needs_repair(message)) repair(message, now);
     }
   driver_.receive(std::move(messages));
+}
+
+void GroupSet::repair(const raft::Message& request, BootTime now) {
+  constexpr Milliseconds between_repairs{1000};
+  BootTime& next = next_repair_[{request.group, request.from.node}];
+  if (now < next || sending_.contains(request.group)) return;
+  next = now + between_repairs;
+  send_snapshot(request.group, request.term, request.from);
 }
 
 void GroupSet::on_message(GroupId id, session::ToHost message, BootTime now) {
@@ -183,11 +192,6 @@ void GroupSet::on_snapshot_sent(raft::GroupId group, raft::MemberId to, raft::In
                                 bool ok) {
   sending_.extract(group);
   driver_.on_snapshot_sent(group, to, index, ok);
-}
-
-std::vector<raft::Entry> GroupSet::unapplied(GroupId id) const {
-  const raft::Status status = driver_.status(raft_id(id));
-  return context_.store.log().entries(raft_id(id), status.applied.next(), status.last, UINT64_MAX);
 }
 
 std::vector<GroupListing> GroupSet::listing() const {

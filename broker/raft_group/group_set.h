@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "broker/raft_group/group.h"
@@ -69,6 +70,7 @@ class GroupSet final : private raft::StateMachine, private raft::Transport {
   // Returns false if it is too late for some replica.
   bool abstain(bool even_after_voting);
   raft::Driver& driver() { return driver_; }
+  GroupStore& store() const { return context_.store; }
 
   // All groups apply their entries before any leader acts. Returns true if more work is ready.
   bool turn(Now now);
@@ -76,7 +78,6 @@ class GroupSet final : private raft::StateMachine, private raft::Transport {
 
   std::vector<GroupListing> listing() const;
   std::optional<raft::Status> status(GroupId group) const;
-  std::vector<raft::Entry> unapplied(GroupId group) const;
   bool leads(GroupId group) const;  // elected, and the replica has started leading
 
  private:
@@ -87,6 +88,7 @@ class GroupSet final : private raft::StateMachine, private raft::Transport {
             std::vector<raft::Message> bulk) override;
   void send_snapshot(raft::GroupId group, raft::Term term, raft::MemberId to) override;
 
+  void repair(const raft::Message& request, BootTime now);
   raft::Config raft_config(GroupId group) const;
   Group& make(GroupId group, bool abstains, BootTime now);
 
@@ -98,6 +100,7 @@ class GroupSet final : private raft::StateMachine, private raft::Transport {
   // Groups whose snapshot is being sent, which must not be removed: the transfer would omit the
   // deleted data, and the receiver would treat it as complete.
   std::multiset<raft::GroupId> sending_;
+  std::map<std::pair<raft::GroupId, std::uint32_t>, BootTime> next_repair_;  // by node
   std::map<GroupId, std::unique_ptr<Group>> groups_;
   std::map<std::uint64_t, std::function<void(bool)>> confirming_;
   std::uint64_t last_confirming_ = 0;

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,6 +61,8 @@ class GroupStore {
   virtual Result<void> load_snapshot(
       raft::GroupId group,
       const std::function<Result<void>(const std::string&, const std::string&)>& visit) = 0;
+  // The keys of the durable snapshot, even if its parts are damaged.
+  virtual std::set<std::string> part_keys(raft::GroupId) { return {}; }
   // Returns null if this store cannot read single parts.
   virtual PartReader part_reader(raft::GroupId) { return nullptr; }
 

@@ -2,7 +2,11 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
+#include <string>
 #include <utility>
+
+#include "broker/base/check.h"
 
 namespace warren::raft_group {
 
@@ -37,6 +41,7 @@ Result<void> Snapshots::restore(const raft::SnapshotMeta& meta) {
     });
   });
   if (!loaded) return loaded;
+  was_reset_ = false;
   unreferenced_ = {};
   checkpoints_.clear();
   applied_term_ = meta.term;
@@ -53,6 +58,17 @@ Result<void> Snapshots::restore(const raft::SnapshotMeta& meta) {
   // that would repeat it.
   delete_below_log();
   return {};
+}
+
+void Snapshots::reset(raft::Index through) {
+  CHECK(replica_.restore([](GroupState&) { return Result<void>(); }).has_value());
+  if (through != raft::Index()) unreferenced_.by_state.add(1, through.value);
+  was_reset_ = true;
+}
+
+bool Snapshots::provide(raft::Index index) {
+  if (index.value <= replica_.state().applied().value) wanted_ = std::max(wanted_, index);
+  return !last_.writing && index <= last_.index;
 }
 
 void Snapshots::on_entry(const raft::Entry& entry) {
@@ -74,7 +90,7 @@ bool Snapshots::is_due(BootTime now) const {
   if (replica_.state().applied().value <= last_.index.value) return false;
   const std::uint64_t due =
       std::min(std::max(4 * last_.bytes, config_.log_bytes_min), config_.log_bytes);
-  return log_bytes_ - last_.log_bytes >= due ||
+  return wanted_ > last_.index || log_bytes_ - last_.log_bytes >= due ||
          (last_.settled_since && now - last_.at >= config_.interval);
 }
 
@@ -94,10 +110,20 @@ void Snapshots::write(const raft::Configuration& members, bool all_parts, BootTi
 }
 
 void Snapshots::write_parts(const raft::SnapshotMeta& meta, std::vector<StatePart> parts) {
+  if (std::exchange(was_reset_, false)) delete_stored_parts(parts);
   for (const StatePart& part : parts)
     last_.bytes += part.key.size() + (part.octets ? part.octets->size() : 0);
   // Capturing `this` is safe: a group is neither replaced nor restored while it writes a snapshot.
   store_.write_snapshot(group_, meta, std::move(parts), [this] { on_durable(); });
+}
+
+// A snapshot holds only changes, and a new state does not know the parts of the old one.
+void Snapshots::delete_stored_parts(std::vector<StatePart>& parts) const {
+  std::set<std::string> stale = store_.part_keys(group_);
+  for (const StatePart& part : parts)
+    stale.erase(part.key);
+  for (const std::string& key : stale)
+    parts.push_back({key, std::nullopt});
 }
 
 void Snapshots::on_durable() {

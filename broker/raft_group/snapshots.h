@@ -43,6 +43,10 @@ class Snapshots {
 
   // Loads the durable snapshot, which `meta` describes, into the replica. Fails if it is damaged.
   Result<void> restore(const raft::SnapshotMeta& meta);
+  // Empties the replica. It then needs no entry up to `through`, nor any part of its snapshot.
+  void reset(raft::Index through);
+  // True if the durable snapshot includes `index`. Otherwise one is written as soon as it can.
+  bool provide(raft::Index index);
   void on_entry(const raft::Entry& entry);  // call after the replica has applied the entry
   IndexRanges& dead() { return unreferenced_.by_state; }
   void on_settled() { last_.settled_since = true; }
@@ -56,6 +60,7 @@ class Snapshots {
   bool is_due(BootTime now) const;
   void write(const raft::Configuration& members, bool all_parts, BootTime now);
   void write_parts(const raft::SnapshotMeta& meta, std::vector<StatePart> parts);
+  void delete_stored_parts(std::vector<StatePart>& parts) const;
   void on_durable();
   void compact_quiet_log();
   void compact();
@@ -68,6 +73,8 @@ class Snapshots {
   const std::function<LogReaders()> readers_;
 
   raft::Term applied_term_;
+  raft::Index wanted_;           // a snapshot is due until one includes it
+  bool was_reset_ = false;       // since the last snapshot began
   std::uint64_t log_bytes_ = 0;  // total size of the entries that this process has applied
   struct {
     raft::Index index;

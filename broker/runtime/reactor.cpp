@@ -12,6 +12,7 @@
 #include <memory>
 #include <utility>
 
+#include "broker/runtime/crash_report.h"
 #include "broker/runtime/system_clock.h"
 
 namespace warren::runtime {
@@ -128,6 +129,7 @@ void Reactor::at_turn_end(Task task) {
 void Reactor::run() {
   thread_id_.store(std::this_thread::get_id());
   pthread_setname_np(pthread_self(), name_.substr(0, 15).c_str());
+  reserve_crash_stack();
   wakeup_->listen();
   while (wait_for_handler()) {
     // The first handler may have waited long for its event: the time counts from its end.

@@ -61,6 +61,14 @@ groups:
           summary: "{{ $labels.instance }} cannot reach the quorum of a Raft group, whose queues are unavailable there. Check the other nodes and the network."
           runbook_url: docs/monitor/troubleshooting.md#no_leader
 
+      - alert: WarrenReplicaSuspended
+        expr: warren_raft_replica_suspended == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot apply the log of Raft group {{ $labels.group }}, and no other replica has repaired it. 'warrenctl diagnose' names its queues and the next step."
+          runbook_url: docs/monitor/troubleshooting.md#a-suspended-replica
+
       - alert: WarrenScaledDownWithoutLeave
         expr: max without (instance, pod) (warren_members_without_pod) > 0
         for: 1m

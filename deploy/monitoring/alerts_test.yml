@@ -25,6 +25,8 @@ tests:
       - {series: 'rabbitmq_process_max_tcp_sockets{instance="sound"}', values: 100x60}
       - {series: 'warren_raft_last_majority_age_seconds{instance="sick",group="1"}', values: 0+60x60}
       - {series: 'warren_raft_last_majority_age_seconds{instance="sound",group="1"}', values: 2x60}
+      - {series: 'warren_raft_replica_suspended{instance="sick",group="1"}', values: 1x60}
+      - {series: 'warren_raft_replica_suspended{instance="sound",group="1"}', values: 0x59 1}
       - {series: 'warren_raft_elections_total{instance="sick",group="1"}', values: 0+1x60}
       - {series: 'warren_raft_elections_total{instance="sound",group="1"}', values: 1x50 3x10}
       - {series: 'warren_raft_replica_up{group="1",replica="sick"}', values: 0x60}
@@ -68,6 +70,7 @@ tests:
           - {labels: '{alertname="WarrenDiskFillsUp",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenFewConnectionsLeft",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenNoMajority",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenReplicaSuspended",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenFrequentElections",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenReplicaAway",replica="sick"}', value: 1}
           - {labels: '{alertname="WarrenReplicaLags",replica="sick"}', value: 1}

@@ -53,6 +53,7 @@ std::expected<StateRebuild::Progress, std::string> StateRebuild::step(Database& 
   if (!old_tables_) {
     if (!is_state_table(database, file)) return Progress::not_needed;
     pause_state_compactions(database, true);
+    deadline_ = std::chrono::steady_clock::now() + std::chrono::minutes(10);
     // List the tables before the rewrite, so that they contain none of the rewritten data.
     const std::vector<std::string> tables = state_tables(database);
     old_tables_.emplace(tables.begin(), tables.end());
@@ -61,7 +62,12 @@ std::expected<StateRebuild::Progress, std::string> StateRebuild::step(Database& 
       return std::unexpected(begun.error());
     }
   }
-  if (!copy.is_rewritten()) return Progress::waiting;
+  if (!copy.is_rewritten()) {
+    if (std::chrono::steady_clock::now() < deadline_) return Progress::waiting;
+    end(database);
+    return std::unexpected(
+        "a replica is suspended, or no other node has provided a stream's index");
+  }
   rocksdb::Status status;
   for (const std::string& table : state_tables(database))
     if (status.ok() && old_tables_->contains(table)) status = drop_table(database.db(), table);

@@ -4,6 +4,7 @@
 // sets the pace (broker/cluster/repair/state_repair.h). One thread at a time, and never a reactor.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <expected>
 #include <optional>
@@ -29,6 +30,7 @@ class StateRebuild {
   void end(Database& database);
 
   std::optional<std::set<std::string>> old_tables_;  // nullopt if no rebuild is running
+  std::chrono::steady_clock::time_point deadline_;
 };
 
 }  // namespace warren::storage

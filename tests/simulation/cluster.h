@@ -102,6 +102,7 @@ class Cluster {
   std::uint64_t stream_loss_per_mille = 1;  // while World::faulty
   // Whether later messages of a stream still arrive after a lost one, which gRPC never allows.
   bool streams_have_gaps = true;
+  bool checks_entries = true;
   // If set, it sees each Raft message that is sent, and returns true to take it off the network.
   std::function<bool(const raft::Message&)> intercept;
   // If set, it sees each replica of a queue group after that has applied entries.

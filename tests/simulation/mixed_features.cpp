@@ -34,6 +34,7 @@ constexpr Feature feature_table[] = {
     {"replaced_disk", &Plan::replaces_idle_disk, "disk replaced in an idle cluster"},
     {"drill", &Plan::draws_drill, "drill"},
     {"stalled_disk", &Plan::stalls_disk, "bound beside a stalled disk"},
+    {"failing_replicas", &Plan::fails_replicas, "replica fails"},
 };
 
 }  // namespace

@@ -84,7 +84,9 @@ struct Plan {
   bool changes_members = false;
   bool forces_recovery = false;  // after the storm; a shorter storm follows
   bool restores_disk = false;
-  bool hangs_reads = false;  // in the storm, and again at the end
+  bool fails_replicas = false;
+  bool gives_up_group = false;  // needs three nodes
+  bool hangs_reads = false;     // in the storm, and again at the end
   Milliseconds load_while_healing{0};
   Scenario scenario = Scenario::none;
 

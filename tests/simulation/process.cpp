@@ -134,6 +134,7 @@ service::BackendConfig Process::config(NodeId node) {
   config.lanes.groups.raft.seed = cluster_.world.draw(1, 1u << 30);
   config.lanes.groups.boot_id = fmt::format("{}-{}", node, machine_.clock.boots);
   config.lanes.groups.observe = std::bind_front(&Watcher::on_entry, &watcher_);
+  config.lanes.groups.failures = machine_.failures;
   config.lanes.leader.observer = &watcher_;
   return config;
 }
@@ -169,14 +170,13 @@ bool Process::install(GroupId id, raft::MemberId as, const GroupDisk& from, bool
   raft_group::Group* group = lane.wake().groups().find_as(id, as, lane.reactor().now());
   if (group == nullptr || !group->begin_install(*from.snapshot)) return false;
   ++cluster_.world.tally["snapshot installed"];
-  store(id).install(
-      raft_group::raft_id(id), from,
-      [this, &lane, group, finishes, meta = *from.snapshot, durable = std::move(durable)] {
-        if (!finishes) return durable();
-        if (const auto done = group->finish_install(meta, lane.reactor().now()); !done)
-          cluster_.world.violation("installed snapshot unreadable: " + done.error().text);
-        durable();
-      });
+  const bool keeps_log = from.snapshot->index <= status(id)->applied;
+  if (keeps_log) ++cluster_.world.tally["suspended replica repaired"];
+  store(id).install(raft_group::raft_id(id), from, keeps_log,
+                    [&lane, group, finishes, meta = *from.snapshot, durable = std::move(durable)] {
+                      if (finishes) group->finish_install(meta, lane.reactor().now());
+                      durable();
+                    });
   return true;
 }
 

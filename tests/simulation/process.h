@@ -14,6 +14,7 @@
 #include "broker/service/log/converter.h"
 #include "broker/service/reactor_context.h"
 #include "tests/simulation/checkers/watcher.h"
+#include "tests/simulation/sim_failures.h"
 #include "tests/simulation/sim_history.h"
 #include "tests/simulation/sim_reactor.h"
 #include "tests/simulation/sim_store.h"
@@ -30,6 +31,7 @@ struct Machine {
   std::deque<SimStore> stores;  // one a lane
   SimHistory history{stores};
   SimWal wal;
+  std::shared_ptr<SimFailures> failures = std::make_shared<SimFailures>();
   bool lost_writes = false;  // its disk has gone back in time, or may have, ever
   BootTime down_since{};
 };

@@ -15,6 +15,7 @@
 #include "tests/simulation/clients/workload.h"
 #include "tests/simulation/cluster.h"
 #include "tests/simulation/disk_faults.h"
+#include "tests/simulation/failing_replicas.h"
 #include "tests/simulation/groups/group_clients.h"
 #include "tests/simulation/hanging_reads.h"
 #include "tests/simulation/log/compaction/compacted_topic.h"
@@ -73,6 +74,7 @@ class Run {
     if (!world_.failed() && (plan_.drill || plan_.draws_drill)) drill_failover();
     if (!world_.failed()) last_checks();
     if (!world_.failed() && plan_.stalls_disk) stalled_disk_.run();
+    if (!world_.failed() && plan_.gives_up_group) failing_replicas_.give_up();
     world_.report_deferred();
     Tally tally = world_.tally;
     tally["confirmed"] += cluster_.checkers.confirmed();
@@ -125,7 +127,9 @@ class Run {
 
   void storms() {
     if (plan_.hangs_reads) hanging_reads_.strike_soon();
+    if (plan_.fails_replicas && !plan_.calm) failing_replicas_.strike_soon();
     storm(plan_.storm ? *plan_.storm : Milliseconds(world_.draw(5'000, 15'000)), true);
+    if (plan_.fails_replicas) failing_replicas_.finish();
     if (world_.tally.contains("node joined") && world_.tally.contains("node left"))
       ++world_.tally["members changed under load"];
     if (plan_.forces_recovery && !world_.failed() && operator_.recover()) storm(3s, false);
@@ -545,6 +549,7 @@ class Run {
   Operator operator_{cluster_, plan_.restores_disk};
   DiskFaults disk_faults_{cluster_};
   StalledDisk stalled_disk_{cluster_};
+  FailingReplicas failing_replicas_{cluster_};
   HangingReads hanging_reads_{cluster_};
 };
 

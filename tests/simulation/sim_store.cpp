@@ -162,18 +162,27 @@ PartReader SimStore::part_reader(raft::GroupId group) {
   };
 }
 
-void SimStore::install(raft::GroupId group, const GroupDisk& from, std::function<void()> done) {
+std::set<std::string> SimStore::part_keys(raft::GroupId group) {
+  std::set<std::string> keys;
+  for (const auto& [key, bytes] : visible_.at(group).parts)
+    keys.insert(key);
+  return keys;
+}
+
+void SimStore::install(raft::GroupId group, const GroupDisk& from, bool keeps_log,
+                       std::function<void()> done) {
   enqueue(
-      [group, from](Disk& disk) {
+      [group, from, keeps_log](Disk& disk) {
         GroupDisk& here = disk[group];
+        here.snapshot = from.snapshot;
+        here.parts = from.parts;
+        if (keeps_log) return;
         here.entries = from.entries;
         here.entries.erase(here.entries.upper_bound(from.snapshot->index), here.entries.end());
-        here.snapshot = from.snapshot;
         here.installed = from.snapshot->index;
         here.brought.clear();
         for (const auto& [index, entry] : here.entries)
           here.brought.insert(index);
-        here.parts = from.parts;
         here.first = from.snapshot->index.next();
       },
       [this, done = std::move(done)] { later(done); });

@@ -59,7 +59,8 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
   const Disk& visible() const { return visible_; }
   std::vector<raft::StoredGroup> stored() const;
   // A snapshot and its entries from another node's disk.
-  void install(raft::GroupId group, const GroupDisk& from, std::function<void()> done);
+  void install(raft::GroupId group, const GroupDisk& from, bool keeps_log,
+               std::function<void()> done);
   std::uint64_t deleted() const { return deleted_; }
 
   raft::LogStore& log() override { return *this; }
@@ -85,6 +86,7 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
   Result<void> load_snapshot(
       raft::GroupId group,
       const std::function<Result<void>(const std::string&, const std::string&)>& visit) override;
+  std::set<std::string> part_keys(raft::GroupId group) override;
   PartReader part_reader(raft::GroupId group) override;
 
  private:

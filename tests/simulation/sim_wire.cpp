@@ -59,7 +59,10 @@ void SimWire::send_snapshot(peers::SnapshotJob job) {
                                          : "crash after a snapshot was installed"];
       cluster.crash_soon(target, 0, cluster.world.draw(1'000, 500'000));
     };
-    const bool taken = sent.snapshot && to != nullptr &&
+    const auto has_entries = [&] {
+      return to->status(job.group).value_or(raft::Status()).applied >= sent.snapshot->index;
+    };
+    const bool taken = sent.snapshot && to != nullptr && (!job.state_only || has_entries()) &&
                        to->install(job.group, job.to, sent, !dies_at_once, durable);
     world.note(fmt::format("node {} {} snapshot {} of group {} from node {}", target,
                            taken ? "takes" : "does not take",

@@ -70,7 +70,8 @@ Lane::Lane(runtime::Scheduler& reactor, LaneConfig config, raft_group::GroupStor
       groups_(config_.groups, store, *this, as_owner()),
       sessions_(config_, reactor, {config_.self, groups_, around.wire}, around.node_status,
                 outgoing_),
-      mover_(config_, {groups_, sessions_.leaders(), around.node_status, around.on_settled}),
+      mover_(config_, {groups_, sessions_.leaders(), around.node_status, around.define}),
+      failures_({groups_, sessions_.leaders(), around.node_status, around.define}),
       ticks_(reactor, config_.groups.raft, [this] { wake(); }),
       old_data_(reactor, config_.awaiting),
       reads_(config_, {reactor, groups_, queues_, store}, [this] { wake(); }) {}
@@ -124,6 +125,7 @@ Lane& Lane::wake() {
   if (const std::int64_t owed = ticks_.take_owed(now)) {
     groups_.tick(owed, now);
     mover_.tick(now);
+    failures_.tick(now);
   }
   reactor_.at_turn_end([this] { turn(); });
   return *this;
@@ -253,8 +255,11 @@ void Lane::send_snapshot(raft::GroupId group, raft::Term term, raft::MemberId to
     reactor_.post([=, this] { wake().groups_.on_snapshot_sent(group, to, index, ok); });
   };
   const bool partial = sessions_.leaders().catalog->level() >= partial_snapshots;
+  const bool is_repair =
+      std::ranges::any_of(groups_.driver().progress(group),
+                          [&](const auto& one) { return one.member == to && !one.in_snapshot; });
   around_.wire.send_snapshot({GroupId(group.value), term, to, partial, sent,
-                              around_.node_status.name_of(NodeId(to.node))});
+                              around_.node_status.name_of(NodeId(to.node)), is_repair});
 }
 
 }  // namespace warren::cluster

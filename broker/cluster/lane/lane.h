@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/catalog_group/catalog_replica.h"
+#include "broker/cluster/failures/failure_watch.h"
 #include "broker/cluster/lane/lane_reads.h"
 #include "broker/cluster/lane/sessions.h"
 #include "broker/cluster/lane/ticks.h"
@@ -19,12 +20,12 @@ namespace warren::cluster {
 // turn.
 struct LaneSurroundings {
   peers::Wire& wire;
-  const NodeStatus& node_status;
+  NodeStatus& node_status;
   const std::vector<EventSink*>& sinks;
   catalog_group::CatalogReplica::Publish on_catalog;  // leads to every lane's set_catalog()
   std::function<void(GroupId, const raft::Status&)> on_status;
   std::function<void(SessionId)> on_incarnation_ended;  // a group ended the incarnation
-  std::function<void(catalog::SettleGroup)> on_settled;
+  std::function<void(catalog::Command)> define;         // without an answer
 };
 
 class Lane final : private raft::Transport {
@@ -81,6 +82,7 @@ class Lane final : private raft::Transport {
   raft_group::GroupSet groups_;
   Sessions sessions_;
   ReplicaMover mover_;
+  FailureWatch failures_;
   Ticks ticks_;
   OldDataPace old_data_;
   LaneReads reads_;

@@ -40,6 +40,8 @@ struct LaneConfig {
   // A replica that is missing from the store may have been lost with a torn tail.
   bool may_lack_replicas = false;
   catalog_group::CatalogObserver* catalog_observer = nullptr;
+  // Whether the client of a publish learns of its outcome. May be null.
+  bool (*awaits_confirm)(queue::Origin) = nullptr;
 
   bool has(GroupId group) const { return group.value % count == index; }
 };

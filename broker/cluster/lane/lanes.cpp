@@ -21,8 +21,8 @@ Lanes::Lanes(LaneConfig config, std::span<const Place> places, peers::Wire& wire
               [this](SessionId session_id) {
                 tell([this, session_id] { events_.on_incarnation_ended(session_id); });
               },
-              [this](catalog::SettleGroup group) {
-                tell([this, group] { events_.on_settled(group); });
+              [this](const catalog::Command& command) {
+                tell([this, command] { events_.define(command); });
               }} {
   config.count = places.size();
   config.leader.self = config.self;

@@ -23,7 +23,7 @@ class Lanes final : public peers::Receiver {
     std::function<void(std::shared_ptr<const catalog::Snapshot>)> on_routed;  // by every reactor
     std::function<void()> on_catalog_leader;                                  // it may have changed
     std::function<void(SessionId)> on_incarnation_ended;
-    std::function<void(catalog::SettleGroup)> on_settled;
+    std::function<void(catalog::Command)> define;  // without an answer
   };
 
   Lanes(LaneConfig config, std::span<const Place> places, peers::Wire& wire,

@@ -1,6 +1,8 @@
 #include "broker/cluster/lane/sessions.h"
+#include "broker/catalog/failed_groups.h"
 #include "broker/queue_group/session/session_moves.h"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <utility>
 
@@ -16,6 +18,15 @@ constexpr catalog::Level compression_level(3);
 // How long a session still listens to a replaced leader that was sending to it just before.
 constexpr Milliseconds handover_linger{100};
 constexpr char no_member[] = "this node is not a member of the cluster now";
+
+// The other queries concern consumers and moves that the session already has.
+bool may_refuse(const queue_group::AnyQuery& query) {
+  using namespace queue_group;
+  const auto is_one_of = [&]<typename... Kinds>() {
+    return (std::holds_alternative<Kinds>(query) || ...);
+  };
+  return is_one_of.operator()<Consume, Get, Count, Browse, Scan, Offsets, PartQuery>();
+}
 
 }  // namespace
 
@@ -89,8 +100,31 @@ queue_group::QueueSession* Sessions::session(GroupId group) {
   return &link.session;
 }
 
+bool Sessions::has_failed(GroupId group) const {
+  if (flows(group) || !catalog::has_failure_mark(leaders_.catalog->parameters(), group))
+    return false;
+  const raft_group::Group* replica = leaders_.groups.find(group);
+  return replica == nullptr || replica->is_suspended();
+}
+
+// Other commands wait, as they do without a quorum: nobody would learn of their refusal, or later
+// commands depend on them.
+void Sessions::refuse_publishes(GroupCommands& given) {
+  if (given.together != queue_group::Together::no || config_.awaits_confirm == nullptr) return;
+  std::erase_if(given.commands, [this](const queue::ClientCommand& command) {
+    const auto* publish = std::get_if<queue::Publish>(&command);
+    if (publish == nullptr || !config_.awaits_confirm(publish->origin) || publish->upload ||
+        publish->restored || publish->sequence || publish->content.dead_letter ||
+        publish->content.is_batch())
+      return false;
+    outgoing_.notifications().add({publish->origin, {queue::OutcomeCode::session_ended, 0}});
+    return true;
+  });
+}
+
 bool Sessions::take(GroupCommands given) {
   outgoing_.on_taken(given.sink, given.bytes);
+  if (has_failed(given.group)) refuse_publishes(given);
   if (auto* to = session(given.group)) {
     to->submit(std::move(given.commands), given.together, clock_.now());
     return to->writable();
@@ -104,6 +138,12 @@ bool Sessions::take(GroupCommands given) {
 }
 
 void Sessions::ask(GroupId group, queue_group::AnyQuery query, Ticket ticket) {
+  if (has_failed(group) && may_refuse(query))
+    return outgoing_.notifications().answer(
+        ticket, fail(ReplyCode::internal_error,
+                     fmt::format("the queue is unavailable, because Raft group {} cannot apply its "
+                                 "log. An operator must run 'warrenctl diagnose'",
+                                 group)));
   if (auto* to = session(group)) return to->ask(std::move(query), ticket, clock_.now());
   outgoing_.notifications().answer(ticket, fail(ReplyCode::internal_error, no_member));
 }
@@ -172,6 +212,8 @@ void Sessions::on_message(NodeId from, GroupId group, session::ToClient message)
     const BootTime now = clock_.now();
     if constexpr (requires { link.heard_at; }) link.heard_at = now;
     link.session.on_message(std::move(message), now);
+    if constexpr (requires { link.was_attached; })
+      link.was_attached |= link.session.phase() == Phase::flowing;
   });
 }
 
@@ -273,6 +315,11 @@ std::optional<SessionId> Sessions::turn(BootTime now) {
 bool Sessions::flows(GroupId group) const {
   const auto at = links_.find(group);
   return at != links_.end() && at->second.session.phase() == Phase::flowing;
+}
+
+std::optional<SessionId> Sessions::known_to(GroupId group) const {
+  const auto at = links_.find(group);
+  return at != links_.end() && at->second.was_attached ? session_id_ : std::nullopt;
 }
 
 bool Sessions::rest() const {

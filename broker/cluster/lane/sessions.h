@@ -64,7 +64,9 @@ class Sessions {
   // Returns this node's incarnation if a group has ended it.
   std::optional<SessionId> turn(BootTime now);
   bool flows(GroupId group) const;  // the session is attached to a leader
-  bool rest() const;                // true if no timeout is pending
+  // The session, if it has ever been attached to a leader of the group.
+  std::optional<SessionId> known_to(GroupId group) const;
+  bool rest() const;  // true if no timeout is pending
 
  private:
   struct QueueLink {
@@ -78,6 +80,7 @@ class Sessions {
     const Incarnation host;     // of the node that hosts a local group
     BootTime heard_at{0};       // the leader's last message
     BootTime leave_at = never;  // set while the leader is known to be replaced
+    bool was_attached = false;
   };
   struct CatalogLink {
     LeaderLocator locator;
@@ -91,6 +94,8 @@ class Sessions {
   Incarnation incarnation_of(NodeId node) const;
   void follow_catalog(GroupId group, QueueLink& link) const;
   void leave_replaced_leader(GroupId group, QueueLink& link, BootTime now) const;
+  bool has_failed(GroupId group) const;
+  void refuse_publishes(GroupCommands& given);
   bool turn_catalog(BootTime now);
   void await_lease(BootTime now);
 

@@ -57,9 +57,7 @@ void PendingInstall::take(proto::SnapshotPart part, std::function<void(bool)> do
   if (!part.last()) return install_->when_room([done = std::move(done)] { done(true); });
   install_->commit(meta_, [this, done = std::move(done)] {
     install_.reset();
-    auto restored = lane_.groups().find(group_)->finish_install(meta_, lane_.reactor().now());
-    CHECK(restored.has_value(), "group {}: the installed snapshot cannot be read: {}", group_.value,
-          restored.error().text);
+    lane_.groups().find(group_)->finish_install(meta_, lane_.reactor().now());
     runtime::log_info("group {}: installed a snapshot from the leader, up to log entry {}",
                       group_.value, meta_.index.value);
     lane_.wake();

@@ -48,13 +48,19 @@ void NodeStatus::set_damage(GroupId group, std::string text) {
   damage_[group] = std::move(text);
 }
 
+void NodeStatus::set_suspension(GroupId group, std::string text) {
+  const std::lock_guard lock(mutex_);
+  suspensions_[group] = std::move(text);
+}
+
 std::vector<std::string> NodeStatus::alarms() const {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> texts;
   for (const auto& [alarm, text] : alarms_)
     if (!text.empty()) texts.push_back(text);
-  for (const auto& [group, text] : damage_)
-    if (!text.empty()) texts.push_back(text);
+  for (const auto* of_groups : {&suspensions_, &damage_})
+    for (const auto& [group, text] : *of_groups)
+      if (!text.empty()) texts.push_back(text);
   return texts;
 }
 

@@ -46,7 +46,8 @@ class NodeStatus {
   // empty text clears the alarm.
   enum class Alarm : std::uint8_t { no_quorum, data_loss };
   void set_alarm(Alarm alarm, std::string text);
-  void set_damage(GroupId group, std::string text);  // an alarm for each group
+  void set_damage(GroupId group, std::string text);      // an alarm for each group
+  void set_suspension(GroupId group, std::string text);  // likewise
   std::vector<std::string> alarms() const;
 
   void set_abstains(GroupId group, bool abstains);
@@ -66,7 +67,7 @@ class NodeStatus {
   std::vector<GroupId> led_;
   std::vector<GroupId> abstaining_;
   std::map<Alarm, std::string> alarms_;
-  std::map<GroupId, std::string> damage_;
+  std::map<GroupId, std::string> damage_, suspensions_;
   std::map<GroupId, std::vector<inspect::Election>> elections_;
 };
 

@@ -63,7 +63,7 @@ void collect_inventory(peers::Wire& wire, const Lanes& lanes, std::uint64_t clus
   Lane& lane = lanes.of(catalog_group_id);
   auto join = [&lane, &wire, cluster_id, older,
                done = std::move(done)](std::vector<proto::SurveyReply> replies) {
-    const auto catalog = lane.catalog()->preview(lane.groups().unapplied(catalog_group_id));
+    const auto catalog = lane.catalog()->preview(*lane.groups().find(catalog_group_id));
     const NodeId last_known = catalog->roster().last_node;
     std::ranges::sort(replies, {}, &proto::SurveyReply::node);
     ReplicaInventory inventory;

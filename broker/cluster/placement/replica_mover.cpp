@@ -149,7 +149,7 @@ void ReplicaMover::move_members(const catalog::GroupInfo& info, const raft::Stat
     // Confirm leadership first: a deposed leader does not know what its successor has changed.
     with_.groups.confirm_lead(
         info.id, [this, settled = catalog::SettleGroup{info.id, info.changed}](bool leads) {
-          if (leads) with_.on_settled(settled);
+          if (leads) with_.define(settled);
         });
   }
 }

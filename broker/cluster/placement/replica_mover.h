@@ -20,7 +20,7 @@ class ReplicaMover {
     raft_group::GroupSet& groups;
     const Leaders& leaders;  // provides the lane's catalog
     const NodeStatus& node_status;
-    const std::function<void(catalog::SettleGroup)>& on_settled;
+    const std::function<void(catalog::Command)>& define;  // without an answer
   };
 
   ReplicaMover(const LaneConfig& config, Parts parts) : config_(config), with_(parts) {}

@@ -77,7 +77,9 @@ void EntryRepair::read_own(Key key, OnRead done) {
     const raft_group::Group* group = find(key);
     if (group == nullptr) return done({key.second, std::nullopt, {}}, {});
     const bool complete = was_in_log && key.second >= store_.first(key.first);
-    done(read, complete ? raft::Index() : std::max(group->snapshots().index(), key.second));
+    const auto& failure = group->suspension().current();
+    const raft::Index snapshot = failure ? failure->step.index : group->snapshots().index();
+    done(read, complete ? raft::Index() : std::max(snapshot, key.second));
   };
   store_.group_log().read_entries_async(key.first, {key.second}, [on_lane](const auto& reads) {
     return std::bind_front(on_lane, reads.front());
@@ -134,7 +136,7 @@ void EntryRepair::on_own_read(Key key, const storage::ReadEntry& read,
 bool EntryRepair::discard_if_unneeded(Key key) {
   const auto [id, index] = key;
   const raft_group::Group& group = *find(key);
-  if (group.has_snapshot_under_way()) return false;
+  if (group.has_snapshot_under_way() || group.is_suspended()) return false;
   if (index <= group.snapshots().index()) store_.compact(id, index.next());
   if (index > lane_.groups().driver().status(id).applied ||
       group.replica().names(EntryIndex(index.value)))
@@ -177,7 +179,7 @@ bool EntryRepair::use(Key key, const EntryCopy& copy) {
   if (group == nullptr || index > store_.group_log().last(id)) return false;
   const bool in_log = index >= store_.first(id);
   const CopyUse verdict = judge_copy({in_log ? store_.log().term(id, index) : std::nullopt, index,
-                                      lane_.groups().driver().status(id).applied},
+                                      raft::Index(group->replica().state().applied().value)},
                                      copy);
   if (verdict == CopyUse::none) return false;
   store_.release_reads(id, {index, copy.entry, {}});

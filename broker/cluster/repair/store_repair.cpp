@@ -1,13 +1,35 @@
 #include "broker/cluster/repair/store_repair.h"
 
+#include <future>
 #include <utility>
 
+#include "broker/peers/failure_queries.h"
 #include "broker/runtime/log.h"
 
 namespace warren::cluster {
 
 namespace {
 constexpr std::chrono::seconds log_interval{60};  // RocksDB retries a compaction every second
+constexpr Milliseconds part_time_limit{5000};
+
+// It blocks, even on a reactor: an entry that needs a page of an index cannot be applied in steps.
+// The caller checks the copy against the page's summary.
+std::optional<std::string> fetch_snapshot_part(peers::Wire& wire, raft::GroupId group,
+                                               const std::string& key) {
+  proto::GroupRequest request;
+  request.set_group(group.value);
+  request.set_data(key);
+  const std::vector<NodeId> nodes = wire.responsive_nodes();
+  for (std::size_t i = 1; i < nodes.size(); ++i) {
+    const auto copy = std::make_shared<std::promise<std::string>>();
+    wire.ask<peers::FetchSnapshotPart>(
+        nodes[i], request, part_time_limit,
+        [copy](const auto& reply) { copy->set_value(reply ? reply->data() : ""); });
+    if (std::string bytes = copy->get_future().get(); !bytes.empty()) return bytes;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 StoreRepair::StoreRepair(const Parts& parts)
@@ -19,6 +41,18 @@ StoreRepair::StoreRepair(const Parts& parts)
     repairs_.push_back(std::make_unique<EntryRepair>(lanes_.at(i), *parts.stores[i], parts.wire,
                                                      parts.node_status,
                                                      storage::damage_counts(database_)));
+  for (const auto& store : parts.stores)
+    store->set_spare_parts(std::bind_front(fetch_snapshot_part, std::ref(parts.wire)));
+  parts.wire.answers().on<peers::FetchSnapshotPart>(
+      [&pool = parts.read_pool](const auto& request, const auto& respond) {
+        pool.submit([request, respond](storage::Database& database) {
+          proto::GroupReply reply;
+          reply.set_data(
+              storage::read_snapshot_part(database, raft::GroupId(request.group()), request.data())
+                  .value_or(""));
+          respond(reply);
+        });
+      });
   storage::watch_damage(database_, std::bind_front(&StoreRepair::on_damage, this));
   parts.wire.answers().on<peers::FetchEntry>([this](const auto& request, const auto& respond) {
     const std::size_t lane = lanes_.index_of(GroupId(request.group()));

@@ -41,10 +41,10 @@ std::unexpected<Failure> malformed_answer() {
 Checked<queue::BackupPage> GroupReader::ask_leader(const queue::BackupRead& request,
                                                    bool after_sync, Timeout timeout) {
   for (int stale = 0; stale < max_stale_answers; ++stale) {
-    const Call call{
-        "POST",
-        "/api/warren/backup/groups/" + name_ + (after_sync || stale > 0 ? "?sync=true" : ""),
-        request.encode()};
+    const Call call{"POST",
+                    "/api/warren/backup/groups/" + name_ + source_ +
+                        (after_sync || stale > 0 ? "?sync=true" : ""),
+                    request.encode()};
     auto reply = timeout ? call_node_once(options_, call, *timeout) : call_node(options_, call);
     has_ended_ = !reply && reply.error().code == code_not_found && name_.contains('.');
     if (has_ended_) return queue::BackupPage();

@@ -22,6 +22,8 @@ class GroupReader {
   GroupReader(const Options& options, std::string name)
       : options_(options), name_(std::move(name)) {}
 
+  // Asks the suspended replica on the node with this id instead of the leader.
+  void set_source(std::int64_t node) { source_ = "/" + std::to_string(node); }
   // Waits until the group's leader has everything that was confirmed so far.
   Checked<> sync();
   // The page is valid until the next call. It is empty if the group has ended with its node.
@@ -45,6 +47,7 @@ class GroupReader {
 
   const Options& options_;
   const std::string name_;
+  std::string source_;
   bool has_ended_ = false;
   Term term_;
   EntryIndex applied_;

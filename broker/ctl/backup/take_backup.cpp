@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <functional>
 #include <map>
 #include <optional>
@@ -25,6 +26,17 @@ constexpr std::uint64_t small_rest_bytes = 16u << 20;  // worth no pass of its o
 // For the confirms and acknowledgements of the transfers that are under way when a pause begins.
 constexpr std::chrono::milliseconds finishing_time{200};
 
+// A restore leaves the messages of these queues alone.
+void mark_other_groups(std::int64_t group, Reply& definitions) {
+  if (!definitions.body.is_object()) return;
+  for (const char* section : {"queues", "exchanges", "vhosts"})
+    if (json::array* rows = definitions.body.get_object()[section].if_array())
+      for (json::value& row : *rows)
+        if (json_util::count_at(row, "queue_id") && integer_at(row, "group") != group)
+          row.get_object()["not_saved"] = true;
+  definitions.bytes = json::serialize(definitions.body);
+}
+
 class BackupRun {
  public:
   BackupRun(const Options& options, Folder& folder)
@@ -46,6 +58,38 @@ class BackupRun {
     if (!done) return std::unexpected(done.error());
     for (const auto& [name, group] : unavailable_)
       writer_.omit_group(name, group.reason, group.has_queues);
+    return commit();
+  }
+
+  // A suspended replica does not change, so nothing is paused.
+  Checked<Taken> save(const SuspendedReplica& replica) {
+    const std::string name = std::to_string(replica.group);
+    Checked<> done = find_groups();
+    if (!done) return std::unexpected(done.error());
+    std::erase_if(groups_, [&](const auto& group) { return group.first != name; });
+    GroupReader& reader = groups_.at(name).reader();
+    reader.set_source(replica.node);
+    paused_at_[name] = replica.applied;
+    only_group_ = replica.group;
+    done = copy_state();
+    if (done) done = write_definitions();
+    if (done) done = list_and_copy(What::queues);
+    if (done) done = write_indexes("queues");
+    if (done) done = list_and_copy(What::streams);
+    if (done) done = write_indexes("streams");
+    if (!done) return std::unexpected(done.error());
+    if (reader.applied() != replica.applied)
+      return failure("the replica has changed: run the command again");
+    return commit();
+  }
+
+ private:
+  struct Unavailable {
+    std::string reason;
+    bool has_queues = false;  // their index was written before
+  };
+
+  Checked<Taken> commit() {
     const auto name = writer_.commit(std::move(manifest_));
     if (!name) return std::unexpected(name.error());
     taken_.name = *name;
@@ -55,12 +99,6 @@ class BackupRun {
       taken_.copied_bytes += group.copied_bytes();
     return taken_;
   }
-
- private:
-  struct Unavailable {
-    std::string reason;
-    bool has_queues = false;  // their index was written before
-  };
 
   Checked<> find_groups() {
     const auto cluster = describe_cluster(options_);
@@ -94,7 +132,8 @@ class BackupRun {
         ++group;
         continue;
       }
-      if (done.error().code != exit_unavailable || !is_cluster_available()) return done;
+      if (only_group_ || done.error().code != exit_unavailable || !is_cluster_available())
+        return done;
       say(options_, fmt::format("Continuing without group {}", group->first));
       unavailable_[group->first] = {done.error().text, has_queues_};
       group = groups_.erase(group);
@@ -223,8 +262,9 @@ class BackupRun {
   }
 
   Checked<> write_definitions() {
-    const auto reply = call_node(options_, {"GET", "/api/definitions?queue_ids=true", ""});
+    auto reply = call_node(options_, {"GET", "/api/definitions?queue_ids=true", ""});
     if (!reply) return std::unexpected(reply.error());
+    if (only_group_) mark_other_groups(*only_group_, *reply);
     return writer_.write_definitions(*reply);
   }
 
@@ -245,11 +285,17 @@ class BackupRun {
   bool has_cleaner_ = false, has_compacted_topics_ = false;
   std::map<std::string, EntryIndex> paused_at_;  // by group: the last entry seen during the pause
   bool has_queues_ = false;
+  std::optional<std::int64_t> only_group_;
   json::object manifest_;
   Taken taken_;
 };
 
 }  // namespace
+
+Checked<Taken> save_replica(const Options& options, Folder& folder,
+                            const SuspendedReplica& replica) {
+  return BackupRun(options, folder).save(replica);
+}
 
 // Files that an interrupted backup has left may be what fills the disk, so it is worth another try
 // without them.

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/base/ids.h"
 #include "broker/ctl/backup/folder.h"
 #include "broker/ctl/backup/omissions.h"
 
@@ -22,5 +23,13 @@ struct Taken {
 // After a failure, only data files are left, and none if the disk was full.
 // REQUIRES: `folder` was opened to write.
 Checked<Taken> take_backup(const Options& options, Folder& folder);
+
+struct SuspendedReplica {
+  std::int64_t group = 0, node = 0;
+  EntryIndex applied;
+};
+// A backup with all definitions, and the messages of only that replica.
+Checked<Taken> save_replica(const Options& options, Folder& folder,
+                            const SuspendedReplica& replica);
 
 }  // namespace warren::ctl::backup

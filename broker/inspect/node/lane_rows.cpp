@@ -77,7 +77,13 @@ void mark_active(std::vector<inspect::Consumer>& rows, const std::set<ActiveCons
 
 std::vector<inspect::Group> groups_of(cluster::Lane& lane) {
   std::vector<inspect::Group> rows;
-  for (const auto& listing : lane.groups().listing()) {
+  for (auto& listing : lane.groups().listing()) {
+    const raft_group::Group& group = *lane.groups().find(listing.group);
+    // A suspended leader serves nobody, so its group is listed as having none.
+    if (group.is_suspended() && std::exchange(listing.status.is_leader, false)) {
+      listing.status.leader = {};
+      listing.progress.clear();
+    }
     inspect::Group row;
     row.id = listing.group;
     row.kind = listing.group == catalog_group_id ? "catalog" : "queues";
@@ -89,11 +95,9 @@ std::vector<inspect::Group> groups_of(cluster::Lane& lane) {
     row.term = listing.status.term.value;
     row.first_entry = listing.first.value;
     row.commit = listing.status.commit.value;
-    row.applied = listing.status.applied.value;
-    if (const auto* group = lane.groups().find(row.id)) {
-      row.snapshot = group->snapshots().index().value;
-      row.log_bytes = group->snapshots().log_bytes_since();
-    }
+    row.applied = group.replica().state().applied().value;
+    row.snapshot = group.snapshots().index().value;
+    row.log_bytes = group.snapshots().log_bytes_since();
     if (auto* queues = lane.queues().find(row.id)) {
       queues->state().machine().for_each_queue([&row](const queue::QueueRecord& record) {
         if (queue::is_copy_id(record.id)) return;

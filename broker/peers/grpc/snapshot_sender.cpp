@@ -163,7 +163,9 @@ std::optional<raft::Index> SnapshotSender::stream(Sender& sender, const Job& job
   const raft::SnapshotMeta& meta = reader->meta();
   // While publishers are active, a follower would never catch up if all entries were sent again.
   Installed& installed = sender.installed[{job.group, job.to}];
-  const raft::Index has = job.may_leave_out ? installed.index : raft::Index();
+  const raft::Index has = job.state_only      ? meta.index
+                          : job.may_leave_out ? installed.index
+                                              : raft::Index();
   runtime::log_info(
       "group {}: sending the snapshot at log entry {} to {}, without entries up to {}",
       job.group.value, meta.index.value, job.to_name, has.value);

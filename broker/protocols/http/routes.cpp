@@ -53,6 +53,7 @@ constexpr std::array route_tables{
     &statistics_routes,
     &member_routes,
     &forced_recovery_routes,
+    &failed_group_routes,
     &replica_routes,
     &queue_move_routes,
     &raft_group_routes,

@@ -98,6 +98,7 @@ std::span<const Route> security_check_routes();
 std::span<const Route> statistics_routes();
 std::span<const Route> member_routes();
 std::span<const Route> forced_recovery_routes();
+std::span<const Route> failed_group_routes();
 std::span<const Route> replica_routes();
 std::span<const Route> queue_move_routes();
 std::span<const Route> raft_group_routes();

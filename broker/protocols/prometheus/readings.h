@@ -61,6 +61,7 @@ struct GroupReading {
   std::uint64_t elections = 0;
   BootTime since_majority{}, last_commit_time{};
   metrics::Histogram commit_times_ns{};
+  bool is_suspended = false;
 };
 
 // A member of a group that this node leads, including this node.

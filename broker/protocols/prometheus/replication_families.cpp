@@ -69,6 +69,8 @@ void add_groups(Page& page, const Readings& readings) {
   page.add_each(
       readings.groups, label_group,
       {{{"warren_raft_leader", gauge, "1 if this node leads the group"}, number<&Group::leads>},
+       {{"warren_raft_replica_suspended", gauge, "1 if this node's replica cannot apply its log"},
+        number<&Group::is_suspended>},
        {{"warren_raft_elections_total", counter,
          "Leader elections seen by this node (terms with a known leader)"},
         number<&Group::elections>},

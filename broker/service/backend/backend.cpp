@@ -5,10 +5,12 @@
 #include <utility>
 
 #include "broker/catalog/placement.h"
+#include "broker/cluster/failures/failure_queries.h"
 #include "broker/cluster/placement/membership.h"
 #include "broker/cluster/placement/replica_inventory.h"
 #include "broker/queue_group/cleaner/cleaner_part.h"
 #include "broker/service/backend/moves/move_agent.h"
+#include "broker/service/call_sequencer.h"
 #include "broker/service/log/cleaner/log_cleaner.h"
 
 namespace warren::service {
@@ -22,6 +24,9 @@ BackendConfig completed(BackendConfig config, std::size_t reactors) {
   config.member.description.reactors = static_cast<std::uint32_t>(reactors);
   config.lanes.self = NodeId(config.belonging.member.node);
   config.lanes.disk = config.member.disk;
+  config.lanes.awaits_confirm = [](queue::Origin origin) {
+    return purpose_of(origin) == Purpose::publish && number_of(origin) != 0;
+  };
   for (const PartDefinition& part : config.parts)
     config.lanes.leader.parts.push_back(part.type);
   config.lanes.leader.parts.push_back(queue_group::CleanerPart::type());
@@ -107,7 +112,7 @@ cluster::Lanes::Events Backend::events() {
             member_.on_catalog_leader();
           },
           [this](SessionId session_id) { member_.on_lost(session_id); },
-          [this](catalog::SettleGroup group) { member_.define(group, [](const auto&) {}); }};
+          [this](const catalog::Command& command) { member_.define(command, [](const auto&) {}); }};
 }
 
 Result<void> Backend::load_lane(std::size_t index, const Load& load) {
@@ -157,6 +162,7 @@ void Backend::start(std::function<void(Error)> refused) {
   });
   cluster::answer_inventory_queries(shared_.wire, lanes_, config_.belonging.cluster_id,
                                     config_.lanes.self);
+  cluster::answer_failure_queries(shared_.wire, lanes_);
   cluster::answer_log_queries(shared_.wire, lanes_);
   lanes_.for_each([](Lane& lane, EventSink&) { lane.start(); });
   to_member([this, refused = std::move(refused)] {

@@ -14,7 +14,7 @@ from port_blocks import module_ports
 from warren_cluster import BUILD, CTL, REACTORS, wait_until
 
 PORT = module_ports()
-HTTP_PORT, LINE_PORT = PORT + 1, PORT + 3
+HTTP_PORT, LINE_PORT = PORT + 1, PORT + 31
 SERVER = BUILD / "tests" / "cluster" / "line_protocol" / "warren-server-line"
 
 

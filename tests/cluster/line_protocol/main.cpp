@@ -1,17 +1,31 @@
 // warren-server with the line protocol and the slow back end. The protocol's port is the management
-// port plus 2. It runs until SIGTERM.
+// port plus 30. It runs until SIGTERM. It also has a bug: see fail_on_marked_entry().
 #include <signal.h>
 
 #include <atomic>
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
+#include <new>
 
+#include "broker/base/check.h"
 #include "broker/config/load.h"
 #include "broker/node/node.h"
+#include "broker/runtime/crash_report.h"
 #include "broker/runtime/inherited.h"
 #include "tests/cluster/line_protocol/connection.h"
 #include "tests/cluster/line_protocol/slow_backend.h"
+
+namespace {
+
+void fail_on_marked_entry(warren::GroupId, const warren::raft::Entry& entry) {
+  CHECK(!entry.bytes().contains("inject-bug"));
+  if (entry.bytes().contains("inject-kill")) (void)raise(SIGKILL);
+  if (entry.bytes().contains("inject-no-memory")) operator delete(operator new(SIZE_MAX / 4));
+}
+
+}  // namespace
 
 int main(int argc, char** argv, char** environment) try {
   using namespace warren;
@@ -21,16 +35,18 @@ int main(int argc, char** argv, char** environment) try {
     std::fputs(parsed.error().c_str(), stderr);
     return EXIT_FAILURE;
   }
+  runtime::report_crashes();
   runtime::ignore_lost_readers();
   sigset_t signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGTERM);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 
-  const auto port = static_cast<std::uint16_t>(parsed->settings.management.port + 2);
+  const auto port = static_cast<std::uint16_t>(parsed->settings.management.port + 30);
   const ClientProtocol protocol{{.endpoints = {{"127.0.0.1", port}}, .log_name = "line"},
                                 line::connection_factory};
-  Node node(parsed->settings, {{protocol}, {std::make_shared<line::SlowBackend>()}});
+  Node node(parsed->settings,
+            {{protocol}, {std::make_shared<line::SlowBackend>()}, fail_on_marked_entry});
   const std::atomic<bool> stopping{false};
   if (const Result<void> started = node.start(stopping); !started) {
     std::fputs(started.error().text.c_str(), stderr);

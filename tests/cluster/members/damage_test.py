@@ -163,8 +163,9 @@ def test_a_single_node_replaces_a_table_of_snapshots_and_a_deleted_file(fleet):
         consume(node, queue)
 
 
-def test_a_single_node_replaces_a_table_with_the_index_of_a_long_stream(fleet):
-    node = fleet.nodes[0].start(*SETTINGS).ready()
+@pytest.mark.parametrize("count", [1, 3], ids=["from memory", "from another replica"])
+def test_a_table_with_the_index_of_a_long_stream_is_replaced(fleet, count):
+    node = fleet.start(count, *SETTINGS, founders=count)[0]
     use_stream(node, "--consumers", 0, "--confirm", 5000)
     write_files(node)
     table = empty_table_of_snapshots(node)

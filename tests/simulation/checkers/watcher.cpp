@@ -42,6 +42,7 @@ void Watcher::on_loaded() {
 
 // A follower does not decode the contents, and the checkers want them.
 void Watcher::on_entry(GroupId group, const raft::Entry& entry) {
+  if (!cluster_.checks_entries) return;
   const GroupDisk& disk = process_.store(group).visible().at(raft_id(group));
   cluster_.checkers.on_entry(process_.node(), group, entry, disk.hard_state.term);
   cluster_.members.on_committed(group, entry);
@@ -55,7 +56,7 @@ void Watcher::on_entry(GroupId group, const raft::Entry& entry) {
 }
 
 void Watcher::on_applied(GroupId group, const queue_group::QueueApplied& applied) {
-  if (is_local(group)) return;
+  if (is_local(group) || !cluster_.checks_entries) return;
   Seen& seen = groups_[group];
   queue_group::QueueApplied whole = applied;
   whole.contents = std::exchange(seen.contents, {});

@@ -193,7 +193,7 @@ class Planner {
   void add_destination(std::string_view kind, const json::object& row, bool exists,
                        const TopicLimit& topic_limit) {
     const auto id = json_util::count_at(row, "queue_id");
-    if (!id || (kind == "vhosts" && selection_.queue)) return;
+    if (!id || row.contains("not_saved") || (kind == "vhosts" && selection_.queue)) return;
     const std::string name = text_at(row, "name");
     if (kind == "vhosts" && retaining_.contains(name))
       return plan_.warnings.push_back(fmt::format(

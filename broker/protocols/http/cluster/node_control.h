@@ -12,6 +12,7 @@
 #include "broker/base/done.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/config/plugins/plugin.h"
+#include "broker/inspect/failed_group.h"
 
 namespace warren::http {
 
@@ -67,6 +68,11 @@ class NodeControl {
   // `done` runs once those nodes have stored the recovery command. Fails if other nodes are
   // reachable.
   virtual void recover(std::vector<NodeId> survivors, Done<void> done) = 0;
+  // See cluster/failures/failed_group.h. REQUIRES: the node has a catalog.
+  virtual void examine_group(GroupId group, Done<inspect::FailedGroup> done) = 0;
+  virtual void read_suspended(NodeId node, GroupId group, const std::string& read,
+                              Done<std::string> done) = 0;
+  virtual void give_up_group(GroupId group, EntryIndex saved_through, Done<void> done) = 0;
   virtual void obey(NodeOrder order, Done<void> done) = 0;
   // The limits apply until the node restarts. `done` receives both effective limits.
   virtual void set_limits(ResourceLimits limits, Done<ResourceLimits> done) = 0;

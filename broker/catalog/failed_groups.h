@@ -1,0 +1,27 @@
+// The mark of a queue group whose running replicas are all suspended. It only spares clients a
+// wait, so it may be wrong for a moment. Pure.
+#pragma once
+
+#include <string>
+
+#include "broker/catalog/commands/metadata_commands.h"
+#include "broker/catalog/snapshot.h"
+
+namespace warren::catalog {
+
+constexpr Level failed_groups_level{5};
+
+// The name of an internal parameter.
+inline std::string failure_mark(GroupId group) {
+  return "failed_group/" + std::to_string(group.value);
+}
+
+inline bool has_failure_mark(const ParameterBook& parameters, GroupId group) {
+  return parameters.find({"", internal_component, failure_mark(group)}) != nullptr;
+}
+
+inline bool takes_new_queues(const Tables& tables, GroupId group) {
+  return tables.level < failed_groups_level || !has_failure_mark(tables.parameters, group);
+}
+
+}  // namespace warren::catalog

@@ -1,0 +1,30 @@
+// Decides from the reports of all nodes whether a group may be given up, and carries that out. Any
+// thread; `done` may run on any thread. docs/internals/decisions/0061-suspended-replicas.md.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "broker/base/done.h"
+#include "broker/catalog/snapshot.h"
+#include "broker/inspect/failed_group.h"
+#include "broker/peers/wire.h"
+#include "proto/failures.pb.h"
+
+namespace warren::cluster {
+
+// Pure.
+inspect::FailedGroup judge_failure(const std::vector<proto::FailureReport>& reports,
+                                   const catalog::Roster& roster);
+
+void examine_group(peers::Wire& wire, const catalog::Snapshot& catalog, GroupId group,
+                   Done<inspect::FailedGroup> done);
+// `read` is an encoded queue::BackupRead, and the result an encoded queue::BackupPage.
+void read_suspended_replica(peers::Wire& wire, NodeId node, GroupId group, const std::string& read,
+                            Done<std::string> done);
+// Succeeds once the reset is proposed. Fails unless the newest state still ends at `saved_through`.
+void give_up_group(peers::Wire& wire, const catalog::Snapshot& catalog, GroupId group,
+                   EntryIndex saved_through, Done<void> done);
+
+}  // namespace warren::cluster

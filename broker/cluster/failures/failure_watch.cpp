@@ -1,0 +1,105 @@
+#include "broker/cluster/failures/failure_watch.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "broker/catalog/failed_groups.h"
+#include "broker/runtime/log.h"
+
+namespace warren::cluster {
+
+namespace {
+
+constexpr Milliseconds failure_look_period{500};
+// Each report visits all queues.
+constexpr std::chrono::seconds failure_report_period{10}, failure_log_period{600};
+// A suspended leader hands over within a few heartbeats if any other voter is not suspended.
+constexpr Milliseconds handover_time{1000};
+
+std::string contents_of(GroupId group, const catalog::Snapshot& catalog) {
+  if (group == catalog_group_id)
+    return "the definitions, without which this node serves no clients";
+  constexpr std::size_t most_named = 20;
+  std::vector<std::string> names;
+  std::size_t count = 0;
+  catalog.visit_queues([&](const catalog::QueueInfo& queue) {
+    if (queue.group == group && !queue.hidden() && count++ < most_named)
+      names.push_back(fmt::format("queue '{}' in vhost '{}'", queue.name, queue.vhost));
+  });
+  if (count > most_named) names.push_back(fmt::format("and {} more", count - most_named));
+  return names.empty() ? "no queues" : fmt::to_string(fmt::join(names, ", "));
+}
+
+std::string describe_suspension(const raft_group::Suspension& suspension,
+                                const catalog::Snapshot& catalog) {
+  const raft_group::Failure& failure = *suspension.current();
+  return fmt::format(
+      "The replica of group {} is suspended, because {} log entry {} {}; the group has {}. Its "
+      "data "
+      "is kept, and a working replica repairs it if there is one. If this lasts, report the bug "
+      "with "
+      "the node's log, and install a corrected version. If you cannot wait, {}.",
+      failure.group, failure.step.is_snapshot ? "loading the snapshot at" : "applying",
+      failure.step.index.value,
+      failure.crashes > 0 ? "keeps crashing the node" : "has failed (" + suspension.error() + ")",
+      contents_of(failure.group, catalog),
+      failure.group == catalog_group_id
+          ? "run 'warrenctl export_definitions' on this node, and import them into a new cluster"
+          : fmt::format(
+                "run 'warrenctl save_group {0} FOLDER', and then 'warrenctl give_up_group {0}'",
+                failure.group));
+}
+
+}  // namespace
+
+void FailureWatch::tick(BootTime now) {
+  if (now < next_look_) return;
+  next_look_ = now + failure_look_period;
+  std::erase_if(suspended_, [this](const auto& one) {
+    const raft_group::Group* group = with_.groups.find(one.first);
+    if (group != nullptr && group->is_suspended()) return false;
+    with_.node_status.set_suspension(one.first, {});
+    runtime::log_info("group {}: the replica is no longer suspended", one.first);
+    return true;
+  });
+  for (const raft::GroupId number : with_.groups.driver().groups()) {
+    const GroupId id(number.value);
+    const raft_group::Group& group = *with_.groups.find(id);
+    if (group.is_suspended())
+      watch(id, group, now);
+    else if (group.replica().leads() &&
+             catalog::has_failure_mark(with_.leaders.catalog->parameters(), id))
+      with_.define(
+          catalog::DeleteParameter{"", catalog::internal_component, catalog::failure_mark(id)});
+  }
+}
+
+void FailureWatch::watch(GroupId id, const raft_group::Group& group, BootTime now) {
+  const catalog::Snapshot& catalog = *with_.leaders.catalog;
+  Suspended& known = suspended_[id];
+  // Until the node has registered, its catalog may lack queues.
+  if (now >= known.report_at && (id == catalog_group_id || with_.node_status.incarnation.load())) {
+    known.report_at = now + failure_report_period;
+    const std::string text = describe_suspension(group.suspension(), catalog);
+    with_.node_status.set_suspension(id, text);
+    if (now >= known.log_at) {
+      known.log_at = now + failure_log_period;
+      runtime::log_error("{}", text);
+    }
+  }
+  known.leads_since = with_.groups.status(id)->is_leader ? std::min(known.leads_since, now) : never;
+  if (known.leads_since <= now - handover_time && id != catalog_group_id &&
+      catalog.allows(catalog::failed_groups_level) &&
+      !catalog::has_failure_mark(catalog.parameters(), id)) {
+    known.leads_since = now;
+    runtime::log_error("group {}: marking it as failed, because no running replica works", id);
+    with_.define(
+        catalog::PutParameter{"", catalog::internal_component, catalog::failure_mark(id), "true"});
+  }
+}
+
+}  // namespace warren::cluster

@@ -1,0 +1,39 @@
+// FailureWatch: reports a lane's suspended replicas in the log and as alarms. It also decides which
+// of the groups that the lane leads are marked as failed in the catalog. Owned by its Lane.
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "broker/cluster/lane/leader_locator.h"
+#include "broker/cluster/membership/node_status.h"
+
+namespace warren::cluster {
+
+class FailureWatch {
+ public:
+  // All parts must outlive the FailureWatch.
+  struct Parts {
+    raft_group::GroupSet& groups;
+    const Leaders& leaders;  // provides the lane's catalog
+    NodeStatus& node_status;
+    const std::function<void(catalog::Command)>& define;
+  };
+
+  explicit FailureWatch(Parts parts) : with_(parts) {}
+  void tick(BootTime now);
+
+ private:
+  struct Suspended {
+    BootTime report_at{}, log_at{};
+    BootTime leads_since = never;
+  };
+
+  void watch(GroupId id, const raft_group::Group& group, BootTime now);
+
+  const Parts with_;
+  std::map<GroupId, Suspended> suspended_;
+  BootTime next_look_{};
+};
+
+}  // namespace warren::cluster

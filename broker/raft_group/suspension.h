@@ -1,0 +1,87 @@
+// Suspension: decides when a replica stops applying its log, because one entry or snapshot has
+// crashed the process twice. Owned by its Group; pure if the records are.
+// docs/internals/decisions/0061-suspended-replicas.md.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "broker/base/ids.h"
+#include "raft/types.h"
+
+namespace warren::raft_group {
+
+// Applying an entry, or loading a snapshot.
+struct Step {
+  raft::Index index;
+  raft::Term term;
+  bool is_snapshot = false;
+  bool operator==(const Step&) const = default;
+};
+
+struct Failure {
+  GroupId group;
+  Step step;
+  std::uint32_t crashes = 0;
+  bool never_succeeded = false;  // false if that is not certain
+};
+
+// Keeps each group's last failure for later processes of the same build. Any thread.
+class FailureRecords {
+ public:
+  virtual ~FailureRecords() = default;
+  virtual std::optional<Failure> find(GroupId group) const = 0;
+  virtual void erase(GroupId group) = 0;
+  // What to record if a bug crashes this thread before the next call. Null: nothing.
+  virtual void on_crash(const Failure* failure) = 0;
+};
+
+// An entry that begins with this empties the state, and its other bytes are then applied as an
+// ordinary entry. It needs feature level 5.
+inline constexpr std::string_view reset_marker = "\xfereset";
+
+class Suspension {
+ public:
+  static constexpr std::uint32_t crash_limit = 2;
+
+  // Without records, no step is ever blocked.
+  Suspension(GroupId group, FailureRecords* records);
+  // Earlier processes may have applied the entries up to this one.
+  void set_stored_last(raft::Index last) { stored_last_ = last; }
+
+  bool is_blocked(const Step& step) const {
+    return recorded_ && recorded_->step == step && recorded_->crashes >= crash_limit;
+  }
+  // A crash or an exception in `work` counts against the step.
+  void attempt(const Step& step, const auto& work) noexcept {
+    const Failure failure = failure_of(step);
+    if (records_ != nullptr) records_->on_crash(&failure);
+    const bool has_succeeded = work();
+    if (records_ != nullptr) records_->on_crash(nullptr);
+    if (has_succeeded && failure.crashes > 1) forget();
+  }
+
+  // `error` is for a step that has failed without a crash.
+  void begin(const Step& step, std::string error = {});
+  void on_ignored(const raft::Entry& entry);
+  void end() { current_.reset(); }
+
+  const std::optional<Failure>& current() const { return current_; }
+  const std::string& error() const { return error_; }
+  // False once a snapshot that was meant to repair the replica has crashed it too.
+  bool takes_snapshots() const { return !current_ || current_->crashes <= crash_limit; }
+
+ private:
+  Failure failure_of(const Step& step) const;
+  void forget();
+
+  const GroupId group_;
+  FailureRecords* const records_;
+  std::optional<Failure> recorded_, current_;
+  std::string error_;
+  raft::Index stored_last_;
+};
+
+}  // namespace warren::raft_group
