@@ -189,10 +189,10 @@ bool address_over_amqp10(Message& message, const Queue& queue, const std::string
   return is_renamed;
 }
 
-std::uint64_t offset_of(const Message& message) {
+std::uint64_t offset_of(const Message& message, std::uint64_t expected) {
   const amqp::FieldTable headers =
       amqp::headers_of(amqp::scan_properties(message.properties).value());
-  return static_cast<std::uint64_t>(headers.as_integer(offset_header).value_or(0));
+  return static_cast<std::uint64_t>(headers.as_integer(offset_header).value_or(expected));
 }
 
 }  // namespace warren::migration

@@ -80,7 +80,8 @@ bool address_by_queue_name(Message& message, const Queue& queue, std::size_t lim
 // Its exchange and routing key become annotations. Returns whether consumers will see others.
 bool address_over_amqp10(Message& message, const Queue& queue, const std::string& exchange);
 
-// The offset of a message delivered from a stream.
-std::uint64_t offset_of(const Message& message);
+// The offset of a message delivered from a stream. Warren omits it if the properties fill a frame,
+// and the result is then `expected`.
+std::uint64_t offset_of(const Message& message, std::uint64_t expected);
 
 }  // namespace warren::migration

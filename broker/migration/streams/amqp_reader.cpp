@@ -59,7 +59,7 @@ class AmqpReader {
 
   Outcome<> add(Message& message) {
     how_.prepare(message);
-    const std::uint64_t offset = offset_of(message);
+    const std::uint64_t offset = offset_of(message, next_);
     if (offset < next_) return {};
     if (how_.notes_gaps && offset > next_) {
       job_.position.gap_end = offset;

@@ -21,7 +21,7 @@ asio::awaitable<Outcome<std::optional<std::uint64_t>>> first_offset(TransferEngi
                           .window = 1,
                           .until_drained = true};
   request.address = [&](const Message& message) {
-    first = offset_of(message);
+    first = offset_of(message, 0);
     return false;
   };
   const Outcome<TransferResult> result = co_await engine.transfer(std::move(request));
@@ -76,7 +76,7 @@ asio::awaitable<Outcome<TransferResult>> StreamTasks::copy(TransferEngine& engin
   request.limit.reset();
   request.arguments = {{"x-stream-offset", static_cast<std::int64_t>(position.next)}};
   request.address = [&, address = request.address](Message& message) {
-    message.offset = offset_of(message);
+    message.offset = offset_of(message, expected);
     if (!last_tag) last_tag = message.tag - 1;
     // Warren skips only offsets that compaction has removed.
     if (state_.options.from_rabbitmq && message.offset > expected) {

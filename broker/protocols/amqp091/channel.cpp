@@ -24,7 +24,7 @@ Channel::Channel(Owner& owner, service::Client& client, MethodWriter answers,
       answers_(answers),
       publishing_(client.context().settings(), answers, service_channel_),
       topology_(answers, service_channel_),
-      consuming_(answers, service_channel_, topology_, supports_cancel_notify),
+      consuming_(answers, client, service_channel_, topology_, supports_cancel_notify),
       service_channel_(client, answers.channel, {*this, publishing_, consuming_}) {}
 
 void Channel::on_frame(const amqp::Frame& frame) {

@@ -1,11 +1,37 @@
 #include "broker/protocols/amqp091/consuming.h"
 
 #include <fmt/format.h>
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
 #include "broker/amqp_codec/native_frames.h"
+#include "broker/amqp_codec/properties.h"
+#include "broker/amqp_codec/table.h"
+#include "broker/runtime/log.h"
 
 namespace warren::amqp091 {
 
 using queue::SettleKind;
+
+namespace {
+
+// A content header cannot be split, and has 12 bytes before the properties. Every value takes at
+// least one byte, so the values of small properties need not be counted.
+bool fits_content_header(std::string_view properties, std::size_t frame_max) {
+  return properties.size() + 12 + amqp::frame_overhead <= frame_max &&
+         (properties.size() <= amqp::table_value_limit || amqp::scan_properties(properties));
+}
+
+// A publisher's own x-stream-offset must not pass for the stream's.
+Result<std::string> without_delivery_headers(const queue::Delivery& delivery) {
+  std::vector<amqp::HeaderEdit> edits;
+  if (delivery.content.has_bcc) edits.push_back({"BCC", std::nullopt});
+  if (delivery.offset) edits.push_back({"x-stream-offset", std::nullopt});
+  return amqp::edit_headers(delivery.content.properties, edits);
+}
+
+}  // namespace
 
 // `global` has RabbitMQ's meaning: false applies to each new consumer, true to the whole channel.
 Result<void> Consuming::on(const amqp::BasicQos& method) {
@@ -65,7 +91,38 @@ Result<void> Consuming::on(const amqp::BasicRecoverAsync& method) {
   return {};
 }
 
+// Shovels and several clients accept a content header above their own frame size. So the message is
+// always sent, and it loses the delivery's headers only if it could not be published with them.
 void Consuming::deliver(const service::OutgoingMessage& outgoing) {
+  const Output& output = answers_.output;
+  if (fits_content_header(outgoing.properties, output.frame_max())) [[likely]]
+    return write(outgoing, outgoing.properties);
+  const std::size_t limit =
+      std::max(output.frame_max(), client_.context().settings().head_bytes + amqp::frame_overhead);
+  const bool is_publishable = fits_content_header(outgoing.properties, limit);
+  const QueueId queue = outgoing.delivery.queue;
+  if (!is_publishable)
+    if (const auto stored = without_delivery_headers(outgoing.delivery);
+        stored && fits_content_header(*stored, limit)) {
+      warn_of_large_properties(queue, "It is sent without the headers that a delivery adds");
+      return write(outgoing, *stored);
+    }
+  if (!is_publishable || !output.is_in_process())
+    warn_of_large_properties(queue,
+                             "If the client refuses it, raise frame_max or delete the message");
+  write(outgoing, outgoing.properties);
+}
+
+void Consuming::warn_of_large_properties(QueueId id, std::string_view consequence) {
+  const catalog::QueueInfo* queue = client_.context().catalog().queue(id);
+  if (queue == nullptr || std::exchange(has_warned_, true)) return;
+  runtime::log_warning(
+      "the properties of a message in queue '{}' in vhost '{}' do not fit into a frame of "
+      "connection {}. {}. This is logged once for each channel",
+      queue->name, queue->vhost, client_.name(), consequence);
+}
+
+void Consuming::write(const service::OutgoingMessage& outgoing, std::string_view properties) {
   const queue::Delivery& delivery = outgoing.delivery;
   const queue::Content& content = delivery.content;
   if (outgoing.ready_left)
@@ -78,12 +135,12 @@ void Consuming::deliver(const service::OutgoingMessage& outgoing) {
   if (!content.native.empty() && output.has_native_frames())
     amqp::write_native_frames(output.bodies().writer(channel), channel, content.native);
   if (delivery.parts.empty()) {
-    output.content(channel, outgoing.properties, {}, content);
+    output.content(channel, properties, {}, content);
   } else {
     std::uint64_t size = content.body.size();
     for (const queue::BodyPart& part : delivery.parts)
       size += part.size;
-    output.bodies().writer(channel).content_header(channel, outgoing.properties, size);
+    output.bodies().writer(channel).content_header(channel, properties, size);
     output.bodies().begin(channel);
   }
   if (!outgoing.ready_left) output.mark_delivered();

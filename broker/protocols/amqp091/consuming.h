@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include "broker/protocols/amqp091/method_writer.h"
 #include "broker/protocols/amqp091/topology.h"
 #include "broker/service/channel.h"
@@ -15,9 +16,10 @@ namespace warren::amqp091 {
 class Consuming final : public service::DeliverySink {
  public:
   // `supports_cancel_notify`: the client's capability consumer_cancel_notify.
-  Consuming(MethodWriter answers, service::Channel& channel, const Topology& topology,
-            bool supports_cancel_notify)
+  Consuming(MethodWriter answers, const service::Client& client, service::Channel& channel,
+            const Topology& topology, bool supports_cancel_notify)
       : answers_(answers),
+        client_(client),
         service_channel_(channel),
         topology_(topology),
         hears_cancels_(supports_cancel_notify) {}
@@ -43,11 +45,15 @@ class Consuming final : public service::DeliverySink {
   std::uint64_t written_bytes() const override;
   bool supports_cancel_notify() const override { return hears_cancels_; }
   void on_cancelled(const std::string& consumer) override;
+  void warn_of_large_properties(QueueId id, std::string_view consequence);
+  void write(const service::OutgoingMessage& outgoing, std::string_view properties);
 
   const MethodWriter answers_;
+  const service::Client& client_;
   service::Channel& service_channel_;
   const Topology& topology_;
   const bool hears_cancels_;
+  bool has_warned_ = false;
 };
 
 }  // namespace warren::amqp091

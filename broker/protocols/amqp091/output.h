@@ -36,6 +36,7 @@ class Output final : public protocols::BoundedOutput {
   void heartbeat();
   void protocol_header();
   OutgoingBodies& bodies() { return bodies_; }
+  std::size_t frame_max() const { return writer_.frame_max(); }
   void set_frame_max(std::uint32_t frame_max) { writer_.set_frame_max(frame_max); }
   // `login` must outlive this.
   void offer_native_frames(const service::Login& login) { native_login_ = &login; }

@@ -35,6 +35,13 @@ queue::Delivery without_body(queue::Delivery delivery) {
   return apart(std::move(delivery));
 }
 
+// Releases up to 0.4 stored dead letters with such names. A stream's own name is the routing key of
+// its records, and may also be too long.
+bool has_invalid_names(const queue::Content& content) {
+  return std::max(content.exchange.size(), content.routing_key.size()) > UINT8_MAX ||
+         (content.dead_letter && !(is_utf8(content.exchange) && is_utf8(content.routing_key)));
+}
+
 // Quorum queues tell how often a message came back; the others count it too.
 bool tells_deliveries(const catalog::Snapshot& catalog, QueueId id) {
   const catalog::QueueInfo* queue = catalog.queue(id);
@@ -220,12 +227,12 @@ peers::ReplyStatus Deliverer::take_reply(std::string_view consumer, const queue:
 
 void Deliverer::hand_out(OutgoingMessage outgoing, GroupId group, bool no_ack, BootTime now) {
   const queue::Delivery& delivery = outgoing.delivery;
-  // Releases up to 0.4 stored dead letters with such names.
-  if (std::max(delivery.content.exchange.size(), delivery.content.routing_key.size()) > UINT8_MAX)
-      [[unlikely]] {
+  if (has_invalid_names(delivery.content)) [[unlikely]] {
+    const std::string exchange = as_utf8(std::string(delivery.content.exchange));
+    const std::string key = as_utf8(std::string(delivery.content.routing_key));
     queue::Delivery shortened = delivery;
-    for (std::string_view* name : {&shortened.content.exchange, &shortened.content.routing_key})
-      *name = utf8_prefix(*name, UINT8_MAX);
+    shortened.content.exchange = utf8_prefix(exchange, UINT8_MAX);
+    shortened.content.routing_key = utf8_prefix(key, UINT8_MAX);
     return hand_out({shortened, {}, {}, outgoing.consumer, outgoing.ready_left}, group, no_ack,
                     now);
   }

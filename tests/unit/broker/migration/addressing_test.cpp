@@ -28,6 +28,10 @@ TEST(Addressing, TimeToLiveGoesByTheNewestTimeThatCanBeTheArrival) {
   EXPECT_EQ(left(), 59'999u);
 }
 
+TEST(Addressing, AMessageWithoutAnOffsetHasTheExpectedOne) {
+  EXPECT_EQ(offset_of({1, false, "", "", amqp::encode_properties({})}, 7), 7u);
+}
+
 TEST(Addressing, AnExchangeWithOtherBindingsIsNotUsed) {
   Message message{1, true, "busy", "key", amqp::encode_properties({})};
   ASSERT_TRUE(address_message(message, {.name = "q"}, {.exchanges = {"free"}}, 0));
