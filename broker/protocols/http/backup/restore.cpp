@@ -29,6 +29,7 @@
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/warning.h"
 #include "broker/queue/backup/backup_records.h"
+#include "broker/records/batch_builder.h"
 #include "broker/records/entries.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/message.h"
@@ -42,6 +43,8 @@ using boost::asio::awaitable;
 using RecordKind = queue::IndexRecord::Kind;
 
 constexpr std::uint64_t max_restored_number = std::uint64_t{1} << 48;  // of times and offsets
+// No TTL and no delay of a retry is longer. The leader's timers overflow after 292 years.
+constexpr std::uint64_t max_restored_wait_ms = 315'360'000'000;
 constexpr std::size_t max_restore_request = 16u << 20;
 constexpr std::size_t restored_part_bytes = 1u << 20;
 
@@ -51,10 +54,19 @@ struct RestoredOffset {
   queue::OffsetReset reset;
 };
 
+struct RestoredBatch {
+  std::string_view stream;
+  std::uint64_t offset = 0;
+  queue::Content end;
+  std::vector<Bytes> parts;
+};
+
 struct RestoreWork {
   std::vector<std::pair<GroupId, queue::ClientCommand>> commands;
   std::vector<RestoredOffset> offsets;
   std::map<queue::UploadId, GroupId> uploads;  // to which it adds parts
+  std::map<queue::UploadId, std::vector<Bytes>> parts;
+  std::vector<RestoredBatch> whole_batches;  // those without a part in an earlier request
   std::uint64_t now = runtime::wall_ms_now();
   std::uint64_t skipped = 0;                          // messages whose queue does not exist
   std::set<std::string> missing_stores;               // vhosts that need a retained store
@@ -89,10 +101,10 @@ void set_saved_state(queue::Publish& publish, const queue::IndexRecord& record, 
         record.number > 0};
   } else {
     if (record.number != 0) state.number = age_of(record.number);
-    state.duration_ms = until(record.time);
+    state.duration_ms = std::min(until(record.time), max_restored_wait_ms);
     state.returns = static_cast<std::uint32_t>(record.returns);
     state.failures = static_cast<std::uint32_t>(record.failures);
-    if (record.expires != 0) publish.ttl_ms = until(record.expires);
+    if (record.expires != 0) publish.ttl_ms = std::min(until(record.expires), max_restored_wait_ms);
   }
 }
 
@@ -126,7 +138,7 @@ std::string batch_refusal(const catalog::Snapshot& catalog, const catalog::Queue
                      target.name);
 }
 
-// Returns false if the batch is malformed. Its entries were checked when it was published.
+// Returns false if the batch's header is malformed. check_restored_batches() reads its records.
 bool add_restored_batch(RestoreWork& work, const queue::RestoreItem& item,
                         const catalog::QueueInfo& target, const queue::Content& content,
                         queue::RestorePosition position) {
@@ -152,7 +164,22 @@ bool add_restored_batch(RestoreWork& work, const queue::RestoreItem& item,
   if (item.upload != 0) split_large_body(work, publish, item, target.group);
   work.commands.emplace_back(target.group, std::move(publish));
   work.batch_targets.insert(&target);
+  std::vector<Bytes> parts = std::exchange(work.parts[restore_upload(item)], {});
+  if (parts.size() == record.parts.size())
+    work.whole_batches.push_back({item.name, record.number, content, std::move(parts)});
   return true;
+}
+
+// Readers cannot pass a damaged batch. Blocking.
+Result<void> check_restored_batches(std::span<const RestoredBatch> batches) {
+  for (const RestoredBatch& batch : batches) {
+    const queue::Content whole = service::whole_content(batch.end, batch.parts);
+    if (const Result<void> intact = records::check_batch(whole.native, whole.body); !intact)
+      return fail(ReplyCode::precondition_failed,
+                  fmt::format("the batch at offset {} of stream '{}' is damaged: {}", batch.offset,
+                              batch.stream, intact.error().text));
+  }
+  return {};
 }
 
 // Returns false if the item is malformed.
@@ -176,6 +203,7 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
   if (record.kind == RecordKind::body_part) {
     work.commands.emplace_back(target.group, queue::Part{{}, restore_upload(item), *content});
     work.uploads[restore_upload(item)] = target.group;
+    work.parts[restore_upload(item)].emplace_back(content->owner, content->body);
     return !content->body.empty();
   }
   if (content->is_batch()) return add_restored_batch(work, item, target, *content, position);
@@ -365,6 +393,11 @@ awaitable<Response> restore_records(Context& context, Request request) {
   if (!work) co_return bad_request("malformed records");
   if (!work->refusal.empty()) co_return bad_request(work->refusal);
   if (auto refused = apply_copy_mode(*work, request)) co_return *std::move(refused);
+  if (!work->whole_batches.empty()) {
+    const Result<void> intact =
+        co_await aside(context, [&] { return check_restored_batches(work->whole_batches); });
+    if (!intact) co_return bad_request(intact.error().text);
+  }
   for (const auto& [upload, group] : work->uploads)
     drop_upload_when_idle(context, group, upload);
   GroupWriter writer(service);
