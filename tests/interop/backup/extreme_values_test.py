@@ -3,7 +3,9 @@
 import base64
 import struct
 import subprocess
+import time
 import uuid
+import zlib
 
 import pika
 import pytest
@@ -123,3 +125,94 @@ def test_an_imported_topic_does_not_take_the_id_of_a_later_one(vhost):
     topic = {"vhost": vhost, "name": "topic", "id": later.decode().rstrip("=")}
     API.do("POST", "definitions", {"warren_topics": [topic]})
     assert saved_id() != topic["id"]
+
+
+@pytest.mark.parametrize("queue_type", ["quorum", "stream"])
+@pytest.mark.parametrize("value", ["x" * 131025, [None] * 65534], ids=["bytes", "values"])
+def test_a_shovel_gets_a_message_without_room_for_delivery_headers(node, vhost, channel,
+                                                                   queue_type, value):
+    channel.queue_declare("source", durable=True, arguments={"x-queue-type": queue_type})
+    headers = {"a": value, "b": None}
+    channel.basic_publish("", "source", b"", pika.BasicProperties(headers=headers))
+    if queue_type == "quorum":
+        channel.basic_reject(channel.basic_get("source")[0].delivery_tag)
+    API.do("PUT", f"parameters/shovel/{vhost}/full", {"value": {
+        "src-uri": f"amqp:///{vhost}", "src-queue": "source", "dest-uri": f"amqp:///{vhost}",
+        "src-consumer-args": {"x-stream-offset": "first"} if queue_type == "stream" else {},
+        "dest-queue": "target"}})
+    assert first_of_target(channel)[1].headers == headers
+    wait_until(lambda: f"queue 'source' in vhost '{vhost}' do not fit" in node.log.read_text())
+
+
+def test_properties_above_a_small_frame_are_reported_and_never_show_bcc(node, vhost, channel):
+    for size in 131025, 5000:
+        headers = {"a": "x" * size, "BCC": []}
+        channel.basic_publish("", "target", b"", pika.BasicProperties(headers=headers))
+    for tag in [first_of_target(channel)[0].delivery_tag for _ in range(2)]:
+        channel.basic_reject(tag)
+    channel.queue_declare("target", passive=True)
+    small = pika.ConnectionParameters("127.0.0.1", PORT, vhost, frame_max=4096)
+    with pika.BlockingConnection(small) as client:
+        assert list(first_of_target(client.channel())[1].headers) == ["a"]
+        assert "x-delivery-count" in first_of_target(client.channel())[1].headers
+    wait_until(lambda: "raise frame_max or delete the message" in node.log.read_text())
+    assert channel.queue_purge("target").method.message_count == 2
+
+
+def varint(number):
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
+
+
+def strings(*values):
+    return b"".join(varint(len(value)) + value for value in values)
+
+
+def item(vhost, queue, kind, content, fields=b"\0"):
+    """A queue::RestoreItem. `fields` begins with the bits of those that are present."""
+    return (bytes([kind, 1, 1, 0]) + fields + strings(vhost.encode(), queue) + b"\0\1"
+            + strings(content))
+
+
+@pytest.mark.parametrize("in_parts", [False, True])
+def test_a_damaged_batch_is_not_restored(vhost, in_parts):
+    def restore(body, checksum):
+        header = b"\3\0\1\1\0" + struct.pack(">I", checksum) + bytes(4)
+        head = b"\x0c" + strings(b"", b"", header, b"")
+        items = item(vhost, b"s", 2, head + body)
+        if in_parts:
+            items = (item(vhost, b"s", 8, bytes(4) + body[:2])
+                     + item(vhost, b"s", 2, head + body[2:], varint(1 << 9) + b"\1\1\0\2"))
+        return API.ask("POST", "warren/backup/restore", items)
+
+    API.do("PUT", f"queues/{vhost}/s", STREAM)
+    entry = b"\0\0\0\2ok"
+    for answer in restore(entry, 1), restore(entry[:-1], zlib.crc32(entry[:-1])):
+        assert answer.status == 400
+        assert "of stream 's' is damaged" in answer.body["reason"]
+    assert restore(entry, zlib.crc32(entry)).status == 200
+
+
+def test_a_stored_dead_letter_is_delivered_with_utf8_names(vhost, channel):
+    letter = b"\1" + strings(b"\xfe", b"\xff" * 100, bytes(2))
+    API.do("POST", "warren/backup/restore", item(vhost, b"target", 0, letter))
+    got = first_of_target(channel)[0]
+    assert (got.exchange, got.routing_key) == ("\ufffd", "\ufffd" * 85)
+
+
+def test_restored_times_in_300_years_do_not_overflow(vhost, channel):
+    later = varint(int(time.time() * 1000) + 10**13)
+    retry_at, expires_at = b"\4", b"\x08"
+    for field in retry_at, expires_at:
+        content = b"\0" + strings(b"", b"", bytes(2)) + field
+        API.do("POST", "warren/backup/restore", item(vhost, b"target", 0, content, field + later))
+    assert first_of_target(channel)[2] == expires_at
+
+
+def test_the_name_of_the_cluster_is_bounded(node):
+    API.do("PUT", "cluster-name", {"name": "n" * 3072})
+    assert node.serves()
+    assert API.ask("PUT", "cluster-name", {"name": "n" * 3073}).status == 400
+    row = {"name": "cluster_name", "value": "n" * 3073}
+    answer = API.ask("POST", "definitions", {"global_parameters": [row]})
+    assert answer.status == 204
+    assert "ignored" in answer.warnings[0]

@@ -6,8 +6,7 @@
 #include <tuple>
 
 #include "broker/base/counted_nacks.h"
-#include "broker/base/utf8.h"
-#include "broker/ctl/backup/files.h"
+#include "broker/json/legacy_names.h"
 #include "broker/queue/filling.h"
 #include "broker/shovel/definition.h"
 
@@ -30,7 +29,7 @@ std::string vhost_of_row(std::string_view kind, const json::value& row) {
 }
 
 std::string target_vhost_of(const Selection& selection) {
-  return selection.to_vhost.value_or(selection.vhost.value_or(""));
+  return selection.to_vhost.value_or(json_util::declarable_vhost(selection.vhost.value_or("")));
 }
 
 bool is_operator_policy_row(const json::value& row) {
@@ -52,15 +51,6 @@ std::vector<json::object> policies_in(const json::value& definitions, const std:
           (kind == "policies" || is_operator_policy_row(row)))
         policies.emplace_back(row.get_object()).erase("vhost");
   return policies;
-}
-
-// Releases up to 0.4 accepted super streams with names that no client can declare. The checksum
-// keeps their new names apart.
-std::string declarable_name(const std::string& name) {
-  if (name.size() <= UINT8_MAX && name.find_first_of("\r\n") == std::string::npos) return name;
-  std::string start(utf8_prefix(name, 200));
-  std::erase_if(start, [](char c) { return c == '\r' || c == '\n'; });
-  return start + "-" + checksum_of(name);
 }
 
 class Planner {
@@ -219,22 +209,20 @@ class Planner {
   }
 
   void rename_undeclarable(std::string_view kind, json::object& row) {
-    const auto rename = [&](json::value& name) {
-      if (name.is_string()) name = declarable_name(std::string(name.get_string()));
-    };
-    if (kind == "bindings") {
-      rename(row["source"]);
-      rename(row["destination"]);
-      if (text_at(row, "routing_key").size() > UINT8_MAX) rename(row["routing_key"]);
-    } else if (kind == "warren_topics" && !items_at(row, "partitions").empty()) {
-      std::ranges::for_each(row["partitions"].get_array(), rename);
-    } else if (kind == "exchanges" || (kind == "queues" && !selection_.to_queue)) {
-      const std::string name = text_at(row, "name");
-      rename(row["name"]);
-      if (text_at(row, "name") != name)
-        plan_.warnings.push_back(
-            fmt::format("'{}' is not a valid name, and becomes '{}'", name, text_at(row, "name")));
-    }
+    json::value* vhost = row.if_contains(kind == "vhosts" ? "name" : "vhost");
+    if (vhost != nullptr && vhost->is_string() && !selection_.to_vhost)
+      *vhost = json_util::declarable_vhost(vhost->get_string());
+    if (kind == "vhosts" || kind == "users") warn_if_merged(kind, row);
+    if (kind == "queues" && selection_.to_queue) return;
+    if (std::string warning = json_util::make_declarable(kind, row); !warning.empty())
+      plan_.warnings.push_back(std::move(warning));
+  }
+
+  void warn_if_merged(std::string_view kind, const json::object& row) {
+    const std::string name = text_at(row, "name");
+    if (!declared_.insert(identity_of(kind, row)).second)
+      plan_.warnings.push_back(
+          fmt::format("several {} whose names were not UTF-8 are merged into '{}'", kind, name));
   }
 
   void add(std::string_view kind, json::object row) {

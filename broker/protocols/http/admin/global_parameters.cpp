@@ -30,6 +30,9 @@ awaitable<Response> name_cluster(Context& context, const Request& request, json:
   if (!name.is_string()) co_return bad_request("a cluster's name must be a string");
   const auto catalog = context.catalog();
   if (catalog && name.get_string() == catalog->cluster_name()) co_return Response{204, nullptr};
+  if (name.get_string().size() > max_cluster_name_bytes)
+    co_return bad_request(
+        fmt::format("a cluster's name must be at most {} bytes long", max_cluster_name_bytes));
   co_return co_await store_parameter(context, request,
                                      catalog::NameCluster{std::string(name.get_string())});
 }

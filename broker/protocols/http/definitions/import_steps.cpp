@@ -15,8 +15,10 @@
 #include "broker/auth/password.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/policy/federation_settings.h"
+#include "broker/catalog/super_streams/super_streams.h"
 #include "broker/federation/links.h"
 #include "broker/json/fields.h"
+#include "broker/json/legacy_names.h"
 #include "broker/protocols/http/admin/global_parameters.h"
 #include "broker/protocols/http/admin/limits.h"
 #include "broker/protocols/http/admin/parameters.h"
@@ -64,6 +66,7 @@ class Entry {
         const json::object& entry)
       : catalog_(catalog), requester_(requester), file_(file), members_(without_nulls(entry)) {
     if (const json::value* real = entry.if_contains(real_arguments)) members_["arguments"] = *real;
+    shorten_vhost("vhost");
   }
 
   ImportSteps take() { return std::move(out_); }
@@ -90,6 +93,7 @@ class Entry {
   }
 
   void vhost() {
+    if (shorten_vhost("name")) out_.warning = "its name was not UTF-8, and is shortened";
     if (!is_named("vhost")) return;
     // The file is authoritative: fields that it omits are reset.
     json::value& metadata = members_["metadata"];
@@ -106,7 +110,9 @@ class Entry {
     if (!is_named("global parameter")) return;
     const bool is_name = text("name") == cluster_name_parameter;
     if (is_name && text("value") == catalog_.cluster_name()) return;
-    if (is_name && pauses_links(catalog_, requester_) && runs_exchange_links())
+    if (is_name && text("value").size() > max_cluster_name_bytes)
+      out_.warning = fmt::format("ignored: it is longer than {} bytes", max_cluster_name_bytes);
+    else if (is_name && pauses_links(catalog_, requester_) && runs_exchange_links())
       out_.warning =
           "ignored: under another name, this cluster's federation links would use other upstream "
           "queues. To rename it anyway, run 'warrenctl set_cluster_name'";
@@ -155,6 +161,10 @@ class Entry {
     if (name != nullptr && *name == "") return;
     if (!is_named("exchange") || !has_vhost() || catalog_.exchange(out_.vhost, text("name")))
       return;
+    if (!argument(catalog::super_stream_argument).is_null()) {
+      make_declarable("exchanges");
+      if (catalog_.exchange(out_.vhost, text("name"))) return;
+    }
     if (!members_.contains("type"))
       out_.warning = "it has no type, and is imported as a direct exchange";
     declare(put_exchange);
@@ -162,11 +172,14 @@ class Entry {
 
   void queue() {
     if (!is_named("queue") || !has_vhost()) return;
+    if (argument("x-queue-type") == "stream" && !catalog_.queue(out_.vhost, text("name")))
+      make_declarable("queues");
     const catalog::QueueInfo* existing = catalog_.queue(out_.vhost, text("name"));
     if (existing == nullptr) declare(put_imported_queue);
     if (existing != nullptr && existing->pause) return;
     // The queue exists already if a restore was interrupted between these two steps.
-    if (!members_.contains(saved_pause_member) || !out_.warning.empty()) return;
+    if (!members_.contains(saved_pause_member) || (existing == nullptr && out_.steps.empty()))
+      return;
     if (catalog_.allows(catalog::pauses_level))
       add(restore_pause);
     else
@@ -175,6 +188,7 @@ class Entry {
 
   void topic() {
     if (!is_named("topic") || !has_vhost()) return;
+    make_declarable(saved_topics_section);
     if (catalog_.allows(catalog::topics_level))
       add(import_topic);
     else if (members_.contains("default_retention_ms") ||
@@ -183,6 +197,12 @@ class Entry {
   }
 
   void binding() {
+    if (!argument(catalog::partition_order_argument).is_null() && has_vhost()) {
+      const std::string partition = text("destination");
+      make_declarable("bindings");
+      // A partition that exists under its invalid name was not renamed, and has its binding.
+      if (partition != text("destination") && catalog_.queue(out_.vhost, partition)) return;
+    }
     const std::string source = text("source"), to = text("destination");
     const std::string kind = text("destination_type");
     out_.what = fmt::format("binding from '{}' to '{}'", source, to);
@@ -201,6 +221,23 @@ class Entry {
 
  private:
   std::string text(std::string_view name) const { return json_util::text_at(members_, name); }
+
+  const json::value& argument(std::string_view name) const {
+    return json_util::member(json_util::member(members_, "arguments"), name);
+  }
+
+  // Only for the parts of super streams. No other invalid name can come from an export.
+  void make_declarable(std::string_view section) {
+    out_.warning = json_util::make_declarable(section, members_);
+  }
+
+  // Returns true if the name was too long because an export has replaced some of its bytes.
+  bool shorten_vhost(std::string_view member) {
+    const std::string name = text(member);
+    if (name.size() <= UINT8_MAX || !name.contains("\uFFFD")) return false;
+    members_[member] = json_util::declarable_vhost(name);
+    return true;
+  }
 
   bool is_unsupported_key(std::string_view setting) const {
     return is_mirroring_key(setting) ||
