@@ -14,6 +14,7 @@
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/federation_links.h"
 #include "broker/protocols/http/awaitables.h"
+#include "broker/protocols/http/cluster/invalid_objects.h"
 #include "broker/protocols/http/cluster/node_control.h"
 #include "broker/protocols/http/kafka/group_survey.h"
 #include "broker/protocols/http/listing.h"
@@ -107,6 +108,7 @@ awaitable<Response> get_problems(Context& context, Request request) {
   std::vector<inspect::Problem> problems = find_problems(co_await observe(context, request));
   for (inspect::Problem& problem : co_await kafka_group_problems(context, request))
     problems.push_back(std::move(problem));
+  co_await add_invalid_objects(context, request, problems);
   json::array rows;
   for (const inspect::Problem& problem : problems) {
     const bool is_critical = problem.severity == inspect::Problem::Severity::critical;
