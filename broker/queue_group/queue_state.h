@@ -54,6 +54,8 @@ class QueueState final : public raft_group::GroupState {
   bool entry_dead(EntryIndex index) const { return !machine_.names_entry(index); }
 
   std::vector<raft_group::StatePart> take_parts(bool everything) override;
+  // For a group without snapshots, which never calls take_parts().
+  void discard_changes() { machine_.clear_changed(); }
   std::vector<raft_group::StatePart> parts() const override {
     return all_parts(QueueParts::Pages::whole);
   }

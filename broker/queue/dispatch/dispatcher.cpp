@@ -162,6 +162,8 @@ void Dispatcher::on_removed(DispatchQueue& queue) {
   hold_.on_removed(queue.id);
   limits_.on_removed(queue);
   retries_.on_removed(queue);
+  for (const auto& [id, session] : context_.sessions.all())
+    context_.sessions.find(id)->queues.erase(queue.id);
   context_.queues.erase(queue.id);
 }
 
@@ -507,6 +509,10 @@ std::string Dispatcher::broken_invariant() const {
     if (queue->hold.expects_session() && !hold_.waits())
       return fmt::format("queue {}: it waits for a session without a deadline", id);
   }
+  for (const auto& [id, session] : context_.sessions.all())
+    for (QueueId queue : session.queues)
+      if (context_.queues.find(queue) == nullptr)
+        return fmt::format("queue {}: it is removed, but a session still lists it", queue);
   return {};
 }
 

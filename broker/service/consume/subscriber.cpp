@@ -220,6 +220,10 @@ Result<void> Subscriber::register_consumer(const Consumer& consumer, const queue
     ack_tracker_.windows().add(mine, window);
     ack_tracker_.unacked().expect_within(ack_timeout(mine.queue, mine.number));
     if (auto_delete) auto_deleted_.insert(mine.queue);
+    if (auto_deleted_.size() > 2 * consumers_.by_tag().size())
+      std::erase_if(auto_deleted_, [this](QueueId id) {
+        return client_.context().catalog().queue(id) == nullptr;
+      });
     then(mine.tag);
     return {};
   };

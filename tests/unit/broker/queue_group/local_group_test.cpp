@@ -116,6 +116,24 @@ class LostHostTest : public LocalGroupTest {
   QueueId queue;
 };
 
+TEST_F(LocalGroupTest, DeletedQueuesDoNotWaitForASnapshot) {
+  be_born();
+  Told front;
+  const auto client = client_of(front, life);
+  const QueueId queue = declare();
+  client->connect(now);
+  publish(*client, queue, now);
+  settle(*client, front);
+  ASSERT_EQ(ready(queue), 1u);
+
+  fixture.run(catalog::DeleteQueue{queue});
+  catalog::Effects effects;
+  effects.queues_gone.push_back({queue, group->id()});
+  group->replica().leader()->reconciler().on_catalog(fixture.snapshot(), effects);
+  settle(*client, front);
+  EXPECT_TRUE(group->replica().state().machine().queues().changed().empty());
+}
+
 TEST_F(LostHostTest, HostWithAnOldCatalogAcceptsPublishesToTheQueuesThatItKnows) {
   meet();
   const QueueId newer(fixture.index().value + 1);

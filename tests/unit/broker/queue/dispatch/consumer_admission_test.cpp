@@ -125,6 +125,7 @@ TEST_F(ConsumerAdmissionTest, RemovingAQueueCancelsWhatIsLeft) {
   EXPECT_EQ(world.run().cancelled.size(), 1u);
   EXPECT_FALSE(world.settle(session_a, handout));
   EXPECT_EQ(world.dead_entries, std::vector{handout.held.message.entry});
+  EXPECT_TRUE(world.dispatcher.context().sessions.all().at(session_a).queues.empty());
 }
 
 }  // namespace
