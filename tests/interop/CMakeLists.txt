@@ -11,7 +11,7 @@ foreach(suite protocol amqp10 mqtt stomp stream_protocol kafka plugins settings 
   warren_test(interop_${suite} PYTEST ${suite} PROPERTIES COST 200)
 endforeach()
 
-foreach(name bad_input alarms memory_budget)
+foreach(name bad_input boundaries alarms memory_budget)
   warren_test(interop_${name} PYTEST overload/${name}_test.py PROPERTIES COST 150)
 endforeach()
 warren_test(interop_slow_consumers PYTEST overload/overload_test.py -k consumer
