@@ -176,3 +176,20 @@ def test_a_table_with_the_index_of_a_long_stream_is_replaced(fleet, count):
     read = use_stream(node, "--producers", 0, "--offset", "first", "--prefetch", 5000,
                       "--ack-every", 1000)
     assert read["consumed"] == STREAM_ROWS
+
+
+def test_a_snapshot_that_is_damaged_at_the_start_is_repaired(fleet):
+    node, other, _ = fleet.start(3, *SETTINGS)
+    use_stream(node, "--consumers", 0, "--confirm", 5000)
+    write_files(node)
+    tables = [file for file in (node.kill().data / "store").glob("*.sst")
+              if b"state" in file.read_bytes()]
+    table = max(tables, key=lambda file: file.stat().st_size)
+    with table.open("r+b") as opened:
+        opened.seek(table.stat().st_size // 3)  # within the pages of the index
+        opened.write(b"damage")
+    node.start().ready().says("installed a snapshot from the leader")
+    other.kill()
+    read = use_stream(node, "--producers", 0, "--offset", "first", "--prefetch", 5000,
+                      "--ack-every", 1000)
+    assert read["consumed"] == STREAM_ROWS

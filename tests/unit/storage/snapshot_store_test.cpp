@@ -66,6 +66,24 @@ TEST_F(SnapshotStoreTest, ThereIsNoneAtFirst) {
   EXPECT_EQ(SnapshotReader::open(*store->database, group_one), nullptr);
 }
 
+TEST_F(SnapshotStoreTest, AnInstallWithinTheOwnLogReplacesOnlyTheParts) {
+  {
+    SnapshotWriter own = writer();
+    own.put("old", "1");
+    commit(own, 2);
+    SnapshotInstall repair(*store->log, group_one, Index(8));
+    repair.put_part("new", "2");
+    install(repair, 6);
+  }
+  reopen();
+  EXPECT_EQ(parts(), (Parts{{"new", "2"}}));
+  EXPECT_EQ(snapshot_part_keys(*store->database, group_one).size(), 1u);
+  EXPECT_EQ(stored.snapshot->index, Index(6));
+  EXPECT_EQ(stored.last, Index(10));
+  for (std::uint64_t index = 1; index <= 10; ++index)
+    EXPECT_NE(data(index), "none") << index;
+}
+
 TEST_F(SnapshotStoreTest, ComesBackAfterARestart) {
   SnapshotWriter first = writer();
   first.put("a", "1");
