@@ -160,7 +160,7 @@ class Operations:
 
     def parameter(self) -> None:
         self.clients.http("PUT", f"global-parameters/{quote(self.values.name(1000))}",
-                          {"value": self.values.value() or 0})
+                          {"value": self.values.value()})
 
     def user(self) -> None:
         values, name = self.values, quote(self.values.name(1000))

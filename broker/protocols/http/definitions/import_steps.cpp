@@ -67,6 +67,10 @@ class Entry {
       : catalog_(catalog), requester_(requester), file_(file), members_(without_nulls(entry)) {
     if (const json::value* real = entry.if_contains(real_arguments)) members_["arguments"] = *real;
     shorten_vhost("vhost");
+    // A global parameter can have the value null.
+    if (const json::value* value = entry.if_contains("value");
+        value && !entry.contains("component"))
+      members_["value"] = *value;
   }
 
   ImportSteps take() { return std::move(out_); }
