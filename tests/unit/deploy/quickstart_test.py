@@ -104,6 +104,7 @@ class Quickstart(unittest.TestCase):
     def test_says_what_to_do(self):
         self.assertIn("start one with", self.run_it("status").stderr)
         with socket.socket() as taken:
+            taken.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # an earlier case used it
             taken.bind(("127.0.0.1", self.base + 10001))
             taken.listen()
             self.assertIn(f"port {self.base + 10001} of node 2 is taken", self.start().stderr)

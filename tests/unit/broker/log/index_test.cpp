@@ -235,7 +235,7 @@ TEST(LogIndex, ALostPageEndsTheProcessWithAdvice) {
   both.restart();
   both.store.set_reader([](const std::string&) { return std::nullopt; });
   EXPECT_DEATH(both.index.for_each(Ordinal(), [](const Row&) { return true; }),
-               "the store is damaged");
+               "no other node has provided a copy");
 }
 
 TEST(LogIndex, EqualMessagesTakeAboutOneByteEach) {

@@ -20,6 +20,11 @@ struct UnusedNodeControl final : NodeControl {
   void join(std::string, Done<void>) override { std::abort(); }
   void assess_losses(Done<Losses>) override { std::abort(); }
   void recover(std::vector<NodeId>, Done<void>) override { std::abort(); }
+  void examine_group(GroupId, Done<inspect::FailedGroup>) override { std::abort(); }
+  void read_suspended(NodeId, GroupId, const std::string&, Done<std::string>) override {
+    std::abort();
+  }
+  void give_up_group(GroupId, EntryIndex, Done<void>) override { std::abort(); }
   void obey(NodeOrder, Done<void>) override { std::abort(); }
   void set_limits(ResourceLimits, Done<ResourceLimits>) override { std::abort(); }
   void set_plugin(const config::Plugin*, bool, Done<void>) override { std::abort(); }
