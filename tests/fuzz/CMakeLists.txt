@@ -15,7 +15,7 @@ function(warren_fuzzer name)
   target_link_libraries(corpus_${name} PRIVATE corpus_main ${ARG_DEPS})
   # CI sanitizes only the wire formats. The queues and the catalog take far longer to compile.
   set(sanitized codecs)
-  if(name MATCHES "^(replica|storage|auth)_")
+  if(name MATCHES "^(replica|storage|auth|commands)_")
     set(sanitized asan-units)
   endif()
   warren_test(corpus_${name} COMMAND corpus_${name} ${corpus} ${seed_and_changes}
@@ -59,6 +59,20 @@ warren_fuzzer(storage_records SOURCE storage/records_fuzz.cpp DEPS storage base)
 warren_fuzzer(proxy_headers SOURCE net/proxy_headers_fuzz.cpp DEPS net)
 warren_fuzzer(websocket SOURCE net/websocket_fuzz.cpp DEPS net)
 warren_fuzzer(certificate_names SOURCE tls/certificate_names_fuzz.cpp DEPS tls)
+
+# An input of these targets is a long sequence of commands, so few changes fit into some seconds.
+set(seed_and_changes 1 100)
+warren_fuzzer(commands_queues SOURCE commands/queues_fuzz.cpp DEPS mqtt_state kafka_groups)
+warren_fuzzer(commands_catalog SOURCE commands/catalog_fuzz.cpp DEPS catalog storage)
+warren_fuzzer(commands_dead_letters SOURCE commands/dead_letters_fuzz.cpp DEPS service)
+foreach(name commands_queues commands_catalog commands_dead_letters)
+  target_compile_options(corpus_${name} PRIVATE -O0)  # compiling takes longer than running
+  if(WARREN_FUZZ)
+    target_sources(fuzz_${name} PRIVATE commands/step_mutator.cpp)
+  endif()
+endforeach()
+warren_test(commands_have_the_released_results SHARDS quick COMMAND
+  ${CMAKE_CURRENT_SOURCE_DIR}/commands/released_digests.sh check ${CMAKE_CURRENT_BINARY_DIR})
 
 add_executable(fuzz_seeds seeds.cpp)
 target_compile_options(fuzz_seeds PRIVATE -O0)  # compiling takes longer than running

@@ -1,8 +1,6 @@
 // A replica that takes snapshots and restarts, and a reference replica that does neither.
 #pragma once
 
-#include <gtest/gtest.h>
-
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -11,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/base/check.h"
 #include "broker/queue_group/queue_state.h"
 
 namespace warren::queue_group {
@@ -122,7 +121,7 @@ class SnapshottedGroup {
   }
   static void apply_to(QueueState& target, const std::shared_ptr<const std::string>& entry) {
     QueueApplied applied;
-    ASSERT_TRUE(target.apply(target.applied().next(), Term(1), entry, applied));
+    CHECK(target.apply(target.applied().next(), Term(1), entry, applied));
   }
 
   const std::uint64_t span_;

@@ -1,6 +1,8 @@
 // A group with the stream of a compacted topic, whose batches have a header but no real records.
 #pragma once
 
+#include <gtest/gtest.h>
+
 #include <deque>
 #include <string>
 #include <vector>

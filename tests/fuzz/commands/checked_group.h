@@ -1,0 +1,104 @@
+// CheckedGroup: a queue group with all replicated parts and the sessions of two nodes. It ends the
+// process if an entry breaks an invariant, or if a restart changes an outcome or the state.
+#pragma once
+
+#include <array>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/base/check.h"
+#include "broker/protocols/kafka/groups/group_part.h"
+#include "broker/protocols/mqtt/state/mqtt_part.h"
+#include "broker/queue/state/invariants.h"
+#include "broker/queue_group/log_consumers/log_consumer_part.h"
+#include "broker/queue_group/parts/deduplication_part.h"
+#include "broker/queue_group/parts/stream_bounds_part.h"
+#include "tests/fuzz/commands/choices.h"
+#include "tests/unit/broker/queue_group/snapshotted_group.h"
+
+namespace warren::fuzz {
+
+using Commands = std::vector<queue::ClientCommand>;
+
+class CheckedGroup {
+ public:
+  CheckedGroup(Choices& choices, Stamp start)
+      : choices_(choices),
+        replicas_(
+            segment_span, 1,
+            {mqtt::MqttPart::type(), kafka::GroupPart::type(), queue_group::LogConsumerPart::type(),
+             queue_group::DeduplicationPart::type(), queue_group::StreamBoundsPart::type()}) {
+    elect();
+    apply({.stamp = start});
+  }
+
+  const queue_group::QueueState& state() const { return replicas_.reference; }
+  const queue::Machine& machine() const { return state().machine(); }
+  SessionId session() const { return senders_[0].session; }
+  std::vector<MessageId> some_messages(QueueId id) {
+    const std::uint64_t skipped = choices_.one_of({0, 0, 1, 2, 7});
+    return replicas_.messages(id, skipped, choices_.one_of({1, 1, 2, 9}));
+  }
+
+  void apply(queue_group::QueueEntry entry) {
+    replicas_.apply(std::move(entry));
+    const std::string broken = broken_invariant(replicas_.state->machine());
+    CHECK(broken.empty(), "{}", broken);
+    const std::string outcomes = state().ledger().serialise();
+    CHECK(replicas_.state->ledger().serialise() == outcomes);
+    choices_.record(outcomes);
+  }
+  void send(const Commands& commands, const queue_group::Verdicts& verdicts = {}) {
+    const Bytes blob = queue_group::encode_batch(CatalogIndex(1), commands);
+    CHECK(queue_group::decode_batch(blob).has_value());
+    const BatchNumber number = ++senders_[0].batch;
+    apply({.batches = {{session(), number, number.previous(), verdicts, blob}}});
+  }
+  // A leader proposes entries for as long as anything is due.
+  void pass_time(std::uint64_t jump_ms) {
+    const Stamp now = state().stamp().next(jump_ms);
+    apply({.stamp = now});
+    for (int entries = 0; machine().next_due().value_or(now) < now; ++entries) {
+      CHECK(entries < 100, "a timer stays due");
+      apply({});
+    }
+  }
+  void switch_session() { std::swap(senders_[0], senders_[1]); }
+  void end_session() {
+    apply({.ended = {session()}});
+    senders_[0] = {{session().node, session().incarnation.next()}};
+  }
+  void elect() {
+    for (queue_group::QueueState* replica : {replicas_.state.get(), &replicas_.reference})
+      replica->apply_no_op(replica->applied().next(), replica->machine().term().next());
+    snapshot();  // because a restart replays no such entry
+  }
+
+  void snapshot() { replicas_.snapshot(); }
+  void restart() {
+    CHECK(replicas_.restart());
+    const auto expected = state().parts(), restored = replicas_.state->parts();
+    CHECK(restored.size() == expected.size());
+    for (std::size_t i = 0; i < expected.size(); ++i) {
+      const std::string part = expected[i].key + expected[i].octets.value();
+      const std::string other = restored[i].key + restored[i].octets.value();
+      CHECK(other == part, "{:?} instead of {:?}", other, part);
+      choices_.record(part);
+    }
+  }
+
+ private:
+  static constexpr std::uint64_t segment_span = 8;  // a few messages fill a segment or a page
+
+  struct Sender {
+    SessionId session;
+    BatchNumber batch{};
+  };
+
+  Choices& choices_;
+  queue_group::SnapshottedGroup replicas_;
+  std::array<Sender, 2> senders_{{{{NodeId(1), Incarnation(1)}}, {{NodeId(2), Incarnation(1)}}}};
+};
+
+}  // namespace warren::fuzz
