@@ -38,8 +38,8 @@ def main() -> int:
     parser.add_argument("--build", type=pathlib.Path, default=lint.ROOT / "build/release",
                         help="where compile_commands.json is")
     parser.add_argument("--hours", type=int, default=0,
-                        help="also the files of the commits within this time before HEAD, and of "
-                             "all commits since the last such check that passed")
+                        help="also the files that have changed since the last such check that "
+                             "passed, or else within this time before HEAD")
     parser.add_argument("--below", metavar="FOLDER", help="all its files, changed or not")
     options = parser.parse_args()
     changed = project_files.changed_files(lint.ROOT)
@@ -51,10 +51,10 @@ def main() -> int:
         return lint.SKIPPED
     last_pass = lint.cache() / "includes-commit"
     if options.hours:
-        changed |= project_files.recently_committed(lint.ROOT, options.hours)
-        if last_pass.exists():
-            changed.update(project_files.git(lint.ROOT, "diff", "--name-only",
-                                             last_pass.read_text(), "--") or ())
+        since = (project_files.git(lint.ROOT, "diff", "--name-only", last_pass.read_text(), "--")
+                 if last_pass.exists() else None)
+        changed.update(project_files.recently_committed(lint.ROOT, options.hours)
+                       if since is None else since)
     # A source includes its own header first, and so checks that too.
     changed -= {path.removesuffix("cpp") + "h" for path in changed if path.endswith(".cpp")}
     paths = [lint.ROOT / path for path in sorted(changed)
