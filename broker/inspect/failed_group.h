@@ -1,4 +1,4 @@
-// What the nodes report about a group that cannot apply its log. A plain value.
+// FailedGroup: a summary of all nodes' reports about a Raft group that cannot apply its log.
 #pragma once
 
 #include <cstdint>

@@ -34,7 +34,7 @@ class FailureRecords {
   virtual ~FailureRecords() = default;
   virtual std::optional<Failure> find(GroupId group) const = 0;
   virtual void erase(GroupId group) = 0;
-  // What to record if a bug crashes this thread before the next call. Null: nothing.
+  // Sets the record that is stored if a bug crashes this thread. A null pointer clears it.
   virtual void on_crash(const Failure* failure) = 0;
 };
 

@@ -86,7 +86,7 @@ int give_up_group(const Options& options) {
     const bool serves = json_util::member(now, "serves") == true;
     return serves ? "" : "the group has not restarted yet";
   });
-  if (code == exit_ok) say(options, "The group is empty, and serves clients again.");
+  if (code == exit_ok) say(options, "The group serves clients again.");
   return code;
 }
 
