@@ -342,6 +342,12 @@ Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
   const auto limiter = make_client_limiter(settings_.max_connections, runtime::descriptor_limit());
   const amqp091::Settings amqp = front_end_settings(settings_);
   const auto login_budgets = make_login_budgets(*contexts_);
+  // Scripts wait for the AMQP port and then use any protocol, so the plugins' ports open first.
+  plugins_ = std::make_unique<ProtocolPlugins>(
+      ProtocolPlugins::Parts{settings_, data_directory_, tls_contexts_, *contexts_, reactors,
+                             limiter, login_budgets, listeners_},
+      *definitions_);
+  if (auto started = plugins_->start(); !started) return std::unexpected(started.error());
   net::ListenerOptions amqp_options = amqp_listener_options(settings_, tls_contexts_.amqp);
   amqp_options.login_budgets = login_budgets;
   auto amqp_listener = net::Listener::open(
@@ -356,11 +362,6 @@ Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
     if (!listener) return listener;
     listeners_.add(*std::move(listener));
   }
-  plugins_ = std::make_unique<ProtocolPlugins>(
-      ProtocolPlugins::Parts{settings_, data_directory_, tls_contexts_, *contexts_, reactors,
-                             limiter, login_budgets, listeners_},
-      *definitions_);
-  if (auto started = plugins_->start(); !started) return std::unexpected(started.error());
   // A node that no client can connect to does not become ready.
   if (amqp_options.endpoints.empty() && extensions_.protocols.empty() &&
       plugins_->enabled().empty())
