@@ -52,9 +52,11 @@ std::uint64_t newest_time_ms(const amqp::BasicProperties& properties) {
 }
 
 // A negative limit is none, and the other one then applies.
-std::optional<std::uint64_t> delivery_limit_of(const json::value& own, const json::value& policy) {
+std::optional<std::uint64_t> delivery_limit_of(const json::value& own, const json::value& policy,
+                                               bool is_quorum) {
   constexpr std::uint64_t usual_limit = 20;
-  if (member(own, "x-delivery-limit").is_null() && member(policy, "delivery-limit").is_null())
+  if (is_quorum && member(own, "x-delivery-limit").is_null() &&
+      member(policy, "delivery-limit").is_null())
     return usual_limit;
   return least(count_at(own, "x-delivery-limit"), count_at(policy, "delivery-limit"));
 }
@@ -109,11 +111,14 @@ Queue Queue::of(const json::value& row) {
       .own_limits =
           has(own, "x-message-ttl") || has(own, "x-max-length") || has(own, "x-max-length-bytes"),
       .ttl_ms = least(count_at(own, "x-message-ttl"), count_at(policy, "message-ttl")),
+      .expires = has(own, "x-expires") || has(policy, "expires"),
+      .has_max_length = has(own, "x-max-length") || has(own, "x-max-length-bytes") ||
+                        has(policy, "max-length") || has(policy, "max-length-bytes"),
       .quorum = text_at(row, "type") == "quorum",
       .single_active_consumer = flag_at(own, "x-single-active-consumer"),
       .in_minority = online.is_array() &&
                      2 * items_of(online).size() <= items_of(member(row, "members")).size()};
-  if (queue.quorum) queue.delivery_limit = delivery_limit_of(own, policy);
+  if (!queue.stream) queue.delivery_limit = delivery_limit_of(own, policy, queue.quorum);
   queue.max_priority = static_cast<std::uint8_t>(count_at(own, "x-max-priority").value_or(0));
   queue.expires_ms = count_at(own, "x-expires");
   if (queue.name.starts_with(will_queue_prefix) && has(own, "x-dead-letter-routing-key")) {

@@ -29,6 +29,12 @@ std::string migration_routing_key(std::string_view queue);
 
 struct MqttSession;
 
+// The limits at which a queue of the destination refuses messages.
+struct Capacity {
+  std::uint64_t messages = UINT64_MAX, bytes = UINT64_MAX;
+  bool dead_letters_refused = false;
+};
+
 // A source queue, with the effects of its arguments and policies.
 struct Queue {
   std::string vhost, name;
@@ -37,17 +43,20 @@ struct Queue {
   bool dead_letters = false;
   bool own_limits = false;  // has a TTL or length argument, which no policy can override
   std::optional<std::uint64_t> ttl_ms;
-  bool dead_letters_refused = false;  // at the destination; see Limits
+  bool expires = false, has_max_length = false;
+  std::optional<Capacity> capacity;  // at the destination
   bool quorum = false, single_active_consumer = false;
   bool in_minority = false;  // at most half of its replicas are listed as online
   // Includes unacknowledged and delayed messages. Empty if the source lists no count.
   std::optional<std::uint64_t> listed_messages;
-  std::optional<std::uint64_t> delivery_limit;  // of a quorum queue, as RabbitMQ 4 applies it
+  std::optional<std::uint64_t> delivery_limit;  // a quorum queue has the default of RabbitMQ 4
   std::uint8_t max_priority = 0;
   std::optional<std::uint64_t> expires_ms;     // its argument
   std::optional<std::string> will_key;         // the routing key, if it holds a delayed MQTT will
   std::shared_ptr<const MqttSession> session;  // at a RabbitMQ
 
+  // The queue removes messages that no consumer takes.
+  bool needs_consumers() const { return ttl_ms || expires || has_max_length; }
   static Queue of(const json::value& row);  // a row of GET /api/queues
 };
 

@@ -210,11 +210,7 @@ Outcome<> DefinitionSync::prepare(bool direct_enqueue) {
     routes_[vhost] = {.direct_enqueue = direct_enqueue};
     if (live_.contains(vhost)) continue;
     if (direct_enqueue) {
-      // A policy must have a definition, and this one has no effect.
-      const json::object policy{{"pattern", ".*"},
-                                {"apply-to", "queues"},
-                                {"priority", INT32_MAX},
-                                {"definition", json::object{{"queue-version", 2}}}};
+      const json::object policy = filling_policy_for(".*");
       if (auto held = api_.put(path_of("operator-policies", vhost, filling_policy), policy); !held)
         return held;
       continue;
@@ -340,16 +336,13 @@ Outcome<> DefinitionSync::activate() {
   if (done)
     done = import_entries({"policies", "topic_permissions", "parameters", "global_parameters"});
   if (done) live_.insert(vhosts_.begin(), vhosts_.end());
-  return done && direct_enqueue_ ? clean_up() : done;
+  return done;
 }
 
 Outcome<> DefinitionSync::clean_up() {
+  if (direct_enqueue_) return {};
   for (const std::string& vhost : vhosts_)
-    if (auto gone =
-            api_.remove(direct_enqueue_ ? path_of("operator-policies", vhost, filling_policy)
-                                        : path_of("exchanges", vhost, migration_name));
-        !gone)
-      return gone;
+    if (auto gone = api_.remove(path_of("exchanges", vhost, migration_name)); !gone) return gone;
   return {};
 }
 

@@ -47,6 +47,7 @@ class DefinitionSync {
   // Imports exchanges and queues. Call it again when the source has new ones.
   Outcome<> import_queues();
   // Makes the destination ready for clients: puts bindings, policies and parameters into effect.
+  // ExpiryHold then ends the filling policy.
   Outcome<> activate();
   Outcome<> clean_up();
 

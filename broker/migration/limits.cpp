@@ -61,6 +61,7 @@ bool limit_alike(const json::value& a, const json::value& b) {
   return std::ranges::all_of(std::array{"vhost", "name", "pattern"}, is_equal) &&
          member(member(a, "definition"), "overflow") ==
              member(member(b, "definition"), "overflow") &&
+         member(member(a, "definition"), "max-age") == member(member(b, "definition"), "max-age") &&
          std::ranges::all_of(limit_names, [&](std::string_view name) {
            return limit_in(member(a, "definition"), name) ==
                   limit_in(member(b, "definition"), name);
@@ -68,6 +69,14 @@ bool limit_alike(const json::value& a, const json::value& b) {
 }
 
 }  // namespace
+
+// A policy must have a definition, and this one has no effect.
+json::object filling_policy_for(const std::string& pattern) {
+  return {{"pattern", pattern},
+          {"apply-to", "queues"},
+          {"priority", INT32_MAX},
+          {"definition", json::object{{"queue-version", 2}}}};
+}
 
 json::array policies_of(const json::value& definitions) {
   json::array all = items_of(member(definitions, "policies"));
@@ -83,7 +92,8 @@ json::array policies_of(const json::value& definitions) {
 Limits::Limits(const json::array& at_destination, const json::array& at_source, Broker destination)
     : destination_(destination) {
   for (const json::value& policy : at_destination) {
-    is_filling_ |= text_at(policy, "name") == filling_policy;
+    if (text_at(policy, "name") == filling_policy)
+      filling_ = Pattern::compile(text_at(policy, "pattern")).value_or(Pattern());
     if (std::ranges::none_of(at_source, [&](const auto& its) { return limit_alike(policy, its); }))
       own_.push_back({Pattern::compile(text_at(policy, "pattern")).value_or(Pattern()),
                       text_at(policy, "apply-to"), member(policy, "definition")});
@@ -106,7 +116,8 @@ std::string_view Limits::stricter_by(const json::value& destination,
   if (!flag_at(destination, "durable") && flag_at(source, "durable")) return "durability";
   const bool with_policy = !policy_of(source).is_null();
   // If the effective policy is unknown, assume that every matching destination-only policy applies.
-  const bool is_uncertain = is_filling_ || !with_policy || policy_of(destination).is_null();
+  const bool is_uncertain =
+      is_filling(destination) || !with_policy || policy_of(destination).is_null();
   const auto unlisted = is_uncertain ? definitions_for(destination) : std::vector<json::value>();
   for (const std::string_view name : limit_names) {
     std::uint64_t limit = limit_of(destination, name, with_policy);
@@ -127,13 +138,39 @@ std::string_view Limits::stricter_by(const json::value& destination,
   return drops && has_length(destination) && source_keeps ? "overflow" : "";
 }
 
-bool Limits::dead_letters_refused(const json::value& destination) const {
+bool Limits::is_filling(const json::value& queue) const {
+  return filling_ && filling_->found_in(text_at(queue, "name"));
+}
+
+std::optional<Capacity> Limits::capacity_of(const json::value& destination) const {
   const json::value& policy = policy_of(destination);
+  if (is_filling(destination) || !has_length(destination) ||
+      !rejects(destination, policy, destination_))
+    return std::nullopt;
   const bool has_exchange =
       !member(member(destination, "arguments"), "x-dead-letter-exchange").is_null() ||
       !member(policy, "dead-letter-exchange").is_null();
-  return !is_filling_ && has_exchange && has_length(destination) &&
-         overflow_of(destination, policy, destination_) == "reject-publish-dlx";
+  return Capacity{
+      limit_of(destination, "max-length", true), limit_of(destination, "max-length-bytes", true),
+      has_exchange && overflow_of(destination, policy, destination_) == "reject-publish-dlx"};
+}
+
+bool Limits::may_shorten(const json::value& destination, const json::value& source,
+                         Broker from) const {
+  if (!is_stream(source) || destination_ == Broker::rabbitmq) return false;
+  const auto age_of = [](const json::value& stream) {
+    const std::string by_policy = text_at(policy_of(stream), "max-age");
+    return by_policy.empty() ? text_at(member(stream, "arguments"), "x-max-age") : by_policy;
+  };
+  const std::string age = age_of(source);
+  if (from == Broker::rabbitmq &&
+      (!age.empty() || limit_of(source, "max-length-bytes", true) != unlimited))
+    return true;
+  const auto differs = [&](const std::string& other) { return !other.empty() && other != age; };
+  return differs(age_of(destination)) ||
+         std::ranges::any_of(definitions_for(destination), [&](const json::value& definition) {
+           return differs(text_at(definition, "max-age"));
+         });
 }
 
 }  // namespace warren::migration

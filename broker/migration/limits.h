@@ -4,16 +4,18 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "broker/base/pattern.h"
-#include "broker/migration/types.h"
+#include "broker/migration/addressing.h"
 
 namespace warren::migration {
 
 inline constexpr const char* filling_policy = "warren-filling";  // see queue/filling.h
+json::object filling_policy_for(const std::string& pattern);
 
 // Returns the policies and operator policies of an export, in the format of the API's listings.
 json::array policies_of(const json::value& definitions);
@@ -29,8 +31,11 @@ class Limits {
   // Compares two rows of /api/queues. Returns the property or limit in which the destination is
   // stricter, or an empty string.
   std::string_view stricter_by(const json::value& destination, const json::value& source) const;
-  // Whether the queue has a length limit, and dead-letters the messages that it refuses when full.
-  bool dead_letters_refused(const json::value& destination) const;
+  // Empty unless the queue refuses messages when it is full.
+  std::optional<Capacity> capacity_of(const json::value& destination) const;
+  // Whether a stream may keep fewer records at the destination. RabbitMQ applies a retention only
+  // to whole segments, so it keeps more than Warren does with the same settings.
+  bool may_shorten(const json::value& destination, const json::value& source, Broker from) const;
 
  private:
   struct Policy {
@@ -40,9 +45,10 @@ class Limits {
   };
   // The definitions of the destination-only policies that may apply to the queue.
   std::vector<json::value> definitions_for(const json::value& queue) const;
+  bool is_filling(const json::value& queue) const;
 
   std::vector<Policy> own_;  // destination policies without an equivalent at the source
-  bool is_filling_ = false;
+  std::optional<Pattern> filling_;
   Broker destination_;
 };
 

@@ -89,7 +89,7 @@ Outcome<> LossCheck::check(const std::string& vhost, Broker destination, const j
   assume_delivery_limits(policies_, rows, queues);
   for (Queue& queue : queues)
     if (const auto found = here.find({vhost, queue.name}); found != here.end())
-      queue.dead_letters_refused = limits.dead_letters_refused(found->second);
+      queue.capacity = limits.capacity_of(found->second);
   return {};
 }
 

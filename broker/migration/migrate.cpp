@@ -10,6 +10,7 @@
 #include "broker/migration/phases/components.h"
 #include "broker/migration/phases/rounds.h"
 #include "broker/migration/phases/source_definitions.h"
+#include "broker/migration/phases/summary.h"
 
 namespace warren::migration {
 
@@ -23,8 +24,9 @@ constexpr int max_rounds_without_progress = 3;
 
 class Migration {
  public:
-  Migration(const Plan& plan, const BrokerInventory& source, const BrokerInventory& destination)
-      : parts_(plan, source, destination) {}
+  Migration(const Plan& plan, const BrokerInventory& source, const BrokerInventory& destination,
+            const Preflight& preflight, SavedMessages& saved)
+      : parts_(plan, source, destination, preflight, saved) {}
 
   Outcome<Completion> run(const json::value& definitions, bool direct_enqueue) {
     if (auto forgotten = parts_.checkpoint.forget_deleted(); !forgotten)
@@ -34,8 +36,7 @@ class Migration {
     if (auto loaded = *has_changed ? definitions_.reload() : definitions_.load(definitions);
         !loaded)
       return std::unexpected(loaded.error());
-    if (parts_.definition_sync.vhosts().empty())
-      return fault("the source has no vhost '{}'", parts_.plan.from.vhost.value_or("/"));
+    open_ledger();
     Outcome<> done = prepare(direct_enqueue);
     if (done && !parts_.definition_sync.all_vhosts_live()) done = fill();
     if (done && !parts_.definition_sync.all_vhosts_live() && !parts_.transfer.is_stopped())
@@ -45,26 +46,34 @@ class Migration {
     if (done && !parts_.transfer.is_stopped()) done = cut_over_clients();
     if (done && !parts_.transfer.is_stopped() && parts_.plan.waits) done = final_checks();
     parts_.transfer.finish();
-    if (done && parts_.transfer.is_stopped()) return Completion::stopped;
-    if (done) done = parts_.definition_sync.clean_up();
-    if (!done) return std::unexpected(done.error());
-    if (const std::uint64_t count = parts_.transfer.progress().rerouted; count > 0)
-      parts_.plan.warn(
-          fmt::format("{} messages now show the exchange '{}'; their original exchange is in the "
-                      "header x-original-exchange",
-                      count, migration_name));
-    if (const std::uint64_t count = parts_.transfer.progress().renamed; count > 0)
-      parts_.plan.warn(
-          fmt::format("{} messages show the default exchange and their queue's name as the routing "
-                      "key, because their headers fill a whole frame",
-                      count));
-    parts_.plan.inform(fmt::format(
-        "Done: {} messages have moved{}.", parts_.transfer.progress().moved,
-        parts_.has_omissions() ? ", but the migration is incomplete: see the warnings" : ""));
-    return parts_.has_omissions() ? Completion::partial : Completion::all;
+    if (done && !parts_.transfer.is_stopped()) done = clean_up();
+    return summarize(parts_, done);
   }
 
  private:
+  void open_ledger() {
+    for (const std::string& vhost : parts_.definition_sync.vhosts()) {
+      for (const std::string& queue : parts_.saved.queues_in(vhost))
+        parts_.ledger[{vhost, queue}].saved = parts_.saved.count({vhost, queue});
+      for (const std::string& text : parts_.markers.missing(vhost))
+        parts_.report_omission(text);
+    }
+  }
+
+  Outcome<> clean_up() {
+    for (const std::string& vhost : parts_.definition_sync.vhosts()) {
+      const std::size_t held = parts_.expiry.release_unused(vhost);
+      if (auto applied = rounds_.hold_expiry(vhost); !applied) return applied;
+      if (held > 0 && !parts_.destination.is_rabbitmq())
+        parts_.plan.warn(
+            fmt::format("{} queues with an expiry in vhost '{}' still have consumers at the "
+                        "source. Their limits "
+                        "at the destination are suspended until you run the command again",
+                        held, vhost));
+    }
+    return parts_.definition_sync.clean_up();
+  }
+
   void report_held_back() {
     for (const auto& [name, why] : parts_.loss_check.held_back())
       parts_.report_omission(why);
@@ -141,7 +150,10 @@ class Migration {
   Outcome<> activate() {
     Outcome<> done = definitions_.reload();
     if (done) done = parts_.definition_sync.import_accounts();
-    return done ? parts_.definition_sync.activate() : done;
+    if (done) done = parts_.definition_sync.activate();
+    for (const std::string& vhost : parts_.definition_sync.vhosts())
+      if (done) done = rounds_.hold_expiry(vhost);
+    return done;
   }
 
   Outcome<> hand_over_links() {
@@ -178,12 +190,7 @@ class Migration {
     copy_retained();
     report_held_back();
     rounds_.report(last->discrepancies, !parts_.plan.waits);
-    if (!parts_.plan.waits && last->missed > 0)
-      parts_.report_omission(
-          fmt::format("{} messages did not move: consumers at the source took them or block access "
-                      "to the queue, or the queue is full at the destination. Fix the cause, then "
-                      "run the command again",
-                      last->missed));
+    has_caught_up_ = last->discrepancies.empty();
     Outcome<> done;
     // Clear the reverse cutover, so that a later migration in the other direction starts afresh.
     for (const std::string& vhost : parts_.definition_sync.vhosts()) {
@@ -242,7 +249,7 @@ class Migration {
 
   Outcome<> cut_over_clients() {
     parts_.plan.inform(
-        !parts_.has_omissions()
+        has_caught_up_ && !parts_.has_omissions()
             ? "The destination has caught up. Point the clients at the destination now."
             : "The destination has caught up, except for the warnings above. Fix those "
               "first, or point the clients at the destination now.");
@@ -290,6 +297,7 @@ class Migration {
   Components parts_;
   SourceDefinitions definitions_{parts_};
   Rounds rounds_{parts_, definitions_};
+  bool has_caught_up_ = false;
 };
 
 void warn_about_mqtt(const Plan& plan, const BrokerInventory& source,
@@ -308,6 +316,42 @@ void warn_about_mqtt(const Plan& plan, const BrokerInventory& source,
                 : "RabbitMQ cannot list its retained MQTT messages. Only those are migrated whose "
                   "topic has a subscription without wildcards, or a message in a session: name "
                   "the other topics with --retained-topics");
+}
+
+Outcome<Completion> plan_and_run(Plan& plan, const BrokerInventory& source,
+                                 const BrokerInventory& destination, bool direct_enqueue) {
+  const auto same_cluster = fault("the source and the destination are the same cluster");
+  // An import can copy RabbitMQ's id, so there only the temporary user tells.
+  if (!source.is_rabbitmq() && source.cluster == destination.cluster) return same_cluster;
+  SavedMessages saved(plan.save_to, source.cluster);
+  const Outcome<Preflight> preflight = Preflight::of(plan, source, destination, saved);
+  if (!preflight) return std::unexpected(preflight.error());
+  std::ranges::for_each(preflight->lines(), plan.inform);
+  if (plan.is_dry_run) {
+    plan.inform("This was a dry run: nothing was changed.");
+    return preflight->problems.empty() ? Completion::all : Completion::partial;
+  }
+  if (preflight->lacks_space && !plan.is_forced) {
+    plan.warn(
+        "nothing was changed, because the destination lacks space. Make room, or add --force to "
+        "move as much as fits");
+    return Completion::partial;
+  }
+  if (!plan.report({})) return Completion::stopped;
+  if (auto created = create_migration_user(plan.destination, source, destination, plan.from.vhost);
+      !created)
+    return std::unexpected(created.error());
+  plan.to.account = plan.destination.account;
+  const std::string own = "users/" + plan.to.account.user;
+  Outcome<Completion> moved = plan.source.get(own)
+                                  ? same_cluster
+                                  : Migration(plan, source, destination, *preflight, saved)
+                                        .run(source.definitions, direct_enqueue);
+  if (const Outcome<> gone = plan.destination.remove(own); !gone && moved)
+    plan.warn(fmt::format(
+        "could not delete the temporary user '{}' at the destination, so delete it yourself: {}",
+        plan.to.account.user, gone.error()));
+  return moved;
 }
 
 }  // namespace
@@ -336,21 +380,7 @@ Outcome<Completion> migrate(Plan plan) {
   if (plan.to.port == 0 && destination->port_of(plan.to.tls ? "amqp" : "amqp/ssl") != 0)
     return fault("the destination has no {}:// listener: give its AMQP address with --to",
                  plan.to.scheme());
-  if (auto created =
-          create_migration_user(plan.destination, *source, *destination, plan.from.vhost);
-      !created)
-    return std::unexpected(created.error());
-  plan.to.account = plan.destination.account;
-  const std::string own = "users/" + plan.to.account.user;
-  Outcome<Completion> moved =
-      plan.source.get(own)
-          ? fault("the source and the destination are the same cluster")
-          : Migration(plan, *source, *destination).run(source->definitions, *direct_enqueue);
-  if (const Outcome<> gone = plan.destination.remove(own); !gone && moved)
-    plan.warn(fmt::format(
-        "could not delete the temporary user '{}' at the destination, so delete it yourself: {}",
-        plan.to.account.user, gone.error()));
-  return moved;
+  return plan_and_run(plan, *source, *destination, *direct_enqueue);
 }
 
 }  // namespace warren::migration

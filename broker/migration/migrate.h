@@ -12,6 +12,7 @@
 
 #include "broker/migration/api.h"
 #include "broker/migration/queue_transfer.h"
+#include "broker/migration/saved/folder.h"
 
 namespace warren::migration {
 
@@ -27,6 +28,10 @@ struct Plan {
   std::vector<std::string> retained_topics;  // besides those that the migration finds
   bool waits = true;                         // wait until the source has no clients
   std::chrono::seconds reconnect_grace{0};   // how long the source must be without clients
+  bool is_dry_run = false;
+  bool is_forced = false;        // start although the destination lacks space
+  bool allows_degraded = false;  // messages that are read once, and streams that are shortened
+  Folder save_to;
   std::function<void(const std::string&)> inform, warn;
   std::function<bool(const Progress&)> report;  // returns false to stop
 };

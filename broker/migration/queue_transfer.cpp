@@ -16,7 +16,7 @@ constexpr std::size_t max_engines = 8;
 
 class QueueTransfer::Impl {
  public:
-  Impl(Options options, Checkpoint& checkpoint) : state_{std::move(options), checkpoint} {}
+  explicit Impl(TransferState state) : state_(std::move(state)) {}
 
   TransferState& state() { return state_; }
   WorkerPool& pool() { return pool_; }
@@ -44,10 +44,10 @@ class QueueTransfer::Impl {
     tasks_.clear();
     Outcome<> done =
         pool_.run(1, [&](Worker& one) { return plan_round(one, queues, routes, verify); });
-    // Reading a session deletes its delayed will, so the wills move first.
+    // Reading a session deletes its delayed will, so the wills move first, as do saved messages.
     std::deque<Task> later;
     for (Task& task : std::exchange(tasks_, {}))
-      (task.queue.will_key ? tasks_ : later).push_back(std::move(task));
+      (task.queue.will_key || task.is_saved ? tasks_ : later).push_back(std::move(task));
     while (done && !state_.stopped && !(tasks_.empty() && later.empty())) {
       if (tasks_.empty()) tasks_.swap(later);
       done = pool_.run(engines_needed(), [&](Worker& worker) { return work(worker, routes); });
@@ -89,7 +89,10 @@ class QueueTransfer::Impl {
       // A vhost may limit its connections. The first engine can do all the work alone.
       if (auto opened = co_await pool_.connect(worker); !opened) {
         if (pool_.is_first(worker) && !pool_.has_parked()) co_return opened;
-        if (pool_.is_first(worker)) state_.result.left += std::exchange(tasks_, {}).size();
+        for (; pool_.is_first(worker) && !tasks_.empty(); tasks_.pop_front()) {
+          ++state_.result.left;
+          state_.add_discrepancy(tasks_.front().queue, {opened.error()});
+        }
         co_return co_await WorkerPool::close_engine(&worker);
       }
       if (tasks_.empty() || pool_.has_failed()) break;
@@ -107,8 +110,10 @@ class QueueTransfer::Impl {
   TaskRunner runner_{state_, pool_};
 };
 
-QueueTransfer::QueueTransfer(Options options, Checkpoint& checkpoint)
-    : impl_(std::make_unique<Impl>(std::move(options), checkpoint)) {}
+QueueTransfer::QueueTransfer(Options options, Checkpoint& checkpoint, Ledger& ledger,
+                             SavedMessages& saved, DestinationRoom& room)
+    : impl_(std::make_unique<Impl>(
+          TransferState{std::move(options), checkpoint, ledger, saved, room})) {}
 
 QueueTransfer::~QueueTransfer() = default;
 

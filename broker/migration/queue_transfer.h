@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,6 +14,9 @@
 #include "broker/migration/addressing.h"
 #include "broker/migration/audit.h"
 #include "broker/migration/checkpoint.h"
+#include "broker/migration/ledger.h"
+#include "broker/migration/saved/saved_messages.h"
+#include "broker/migration/transfer/destination_room.h"
 #include "broker/migration/types.h"
 
 namespace warren::migration {
@@ -26,10 +30,10 @@ struct Progress {
 
 // The result of one round in one vhost.
 struct RoundResult {
-  std::uint64_t found = 0, missed = 0;  // messages counted, and those of them not transferred
-  std::uint64_t left = 0;               // queues that may hold more messages
-  std::vector<std::string> failures;    // these queues are skipped from now on
-  std::vector<std::string> losses;      // messages that may have moved without some properties
+  std::uint64_t found = 0, missed = 0;        // messages counted, and those of them not transferred
+  std::uint64_t left = 0;                     // queues that may hold more messages
+  std::vector<std::string> failures;          // these queues are skipped from now on
+  std::map<std::string, bool> has_consumers;  // at the source, for each queue that was counted
   Discrepancies discrepancies;
 };
 
@@ -50,6 +54,7 @@ class QueueTransfer {
   struct Options {
     Uri from, to;  // their vhosts are ignored
     std::uint16_t window = 0;
+    std::uint64_t max_message_bytes = UINT64_MAX;  // at the destination
     bool whole_ttl = false;
     bool from_rabbitmq = false, from_rabbitmq_4 = false, to_rabbitmq_4 = false;
     bool has_acquired_count = false;  // the source sets x-acquired-count
@@ -67,17 +72,18 @@ class QueueTransfer {
     std::function<bool(const Progress&)> report;
   };
 
-  // `checkpoint` must outlive this.
-  QueueTransfer(Options options, Checkpoint& checkpoint);
+  // The referenced objects must outlive this.
+  QueueTransfer(Options options, Checkpoint& checkpoint, Ledger& ledger, SavedMessages& saved,
+                DestinationRoom& room);
   ~QueueTransfer();
 
   // Fails unless both brokers accept a connection to `vhost`. Warns about what its messages would
   // lose, and changes nothing.
   Outcome<> check_vhost(const std::string& vhost, const std::vector<Queue>& auto_delete);
+  // It retries refused messages on extra connections, which outlive the round.
   // REQUIRES: `queues` is not empty, and all are in the same vhost.
   Outcome<RoundResult> round(const std::vector<Queue>& queues, const Routes& routes, Verify verify);
-  // From here on it keeps as few connections as possible, so that clients can use the rest. It
-  // waits for room in a full queue on extra connections, which outlive the round.
+  // From here on it keeps as few connections as possible, so that clients can use the rest.
   void begin_cutover();
   void run_for(std::chrono::milliseconds time);
   // For work that is done outside a round, which has `waiting` messages left. Keeps the connections
@@ -87,7 +93,7 @@ class QueueTransfer {
   // Closes the connections, which would miss heartbeats during other long work. Those that wait for
   // a full queue stay open.
   void disconnect_idle();
-  // Closes all connections. The source requeues what a full queue has not accepted.
+  // Closes all connections. Refused messages are requeued or saved.
   void finish();
 
   std::size_t source_connections() const;

@@ -22,6 +22,8 @@ struct Message {
   // From its last nack; see amqp_codec/retry_frames.h.
   std::shared_ptr<const std::string> retry_token;
   bool may_have_user_id = true;  // false saves a scan of the properties
+  // Set only by a Rescue: the message as it must be saved unless the destination confirms it.
+  std::shared_ptr<const Message> original;
 };
 
 }  // namespace warren::shovel

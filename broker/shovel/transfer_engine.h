@@ -50,6 +50,10 @@ class TransferEngine {
   void request_stop();
   // Closes both ends, so that every pending call fails immediately. The engine stays stopped.
   void abort();
+  // Makes transfer() fail instead of waiting for confirms.
+  void close_destination(const std::string& reason) {
+    if (destination_) destination_->close(reason);
+  }
   bool is_stopping() const { return status_.is_stopping; }
 
   // REQUIRES: open() has succeeded, and disconnect() was not called since.

@@ -18,6 +18,20 @@ enum class AckMode : std::uint8_t {
   no_ack       // before it is written to the destination
 };
 
+// Saves the messages that the source might drop if they were requeued. However a transfer ends, it
+// first offers each message that the source has sent and the destination has not confirmed.
+class Rescue {
+ public:
+  virtual ~Rescue() = default;
+
+  // Call before save() for a message that TransferRequest::takes has not seen.
+  virtual void examine(Message& message, bool has_source_failed) = 0;
+  // Returns false if the message may be requeued.
+  virtual bool save(const Message& message) = 0;
+  // Returns once the saved messages are durable. They are then acknowledged to the source.
+  virtual void sync() = 0;
+};
+
 // Which messages of one queue to transfer, and how.
 struct TransferRequest {
   TransferEnd* source = nullptr;  // an open one in place of the engine's own
@@ -44,13 +58,18 @@ struct TransferRequest {
   // Publish nothing until `limit` messages have arrived, the source is drained or memory is short.
   // A source that fails before then causes no duplicates.
   bool waits_for_all = false;
-  bool consumes_despite_stop = false;
+  // Optional. With it, the engine never cancels a consumer that has deliveries in flight, so a stop
+  // only ends the credit. REQUIRES: `until_drained`, and neither `reconnect` nor `save_position`.
+  Rescue* rescue = nullptr;
+  // Optional. Once it returns true, the source gets no more credit. REQUIRES: `rescue`.
+  std::function<bool()> has_enough;
   bool mandatory = false;
   // A message may be routed to several queues. Unless the destination reports which of them refused
   // it (amqp_codec/retry_frames.h), a retry duplicates it in the others.
   bool may_fan_out = false;
-  // How long to retry messages that the destination refuses. Empty means forever.
-  std::optional<Clock::duration> retry_timeout;
+  // Optional. Gets how long the destination has been refusing messages, and returns true to end the
+  // transfer. Without it they are retried forever.
+  std::function<bool(Clock::duration)> gives_up;
   // Optional, and the first to get each message. Returning false leaves only this one at the
   // source, which requeues it when the transfer ends. That REQUIRES: a limit of at most `window`.
   std::function<bool(Message&)> takes;
@@ -79,7 +98,7 @@ struct TransferRequest {
 };
 
 // `deferred`: TransferRequest::address returned false. `refused`: the destination still refused
-// messages when the retry timeout expired or a stop was requested.
+// messages when TransferRequest::gives_up returned true or a stop was requested.
 enum class TransferResult : std::uint8_t { done, deferred, refused };
 
 // Shared by an engine and its current transfer.

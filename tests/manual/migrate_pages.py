@@ -119,6 +119,7 @@ PAGES = {
     ],
     "migrate/overview.md": [
         Run(WARREN, "delete_vhost"),
+        Run(WARREN, "--dry-run"),
         *migration_with_a_client(),
         Run(RABBIT, "list_queues", eventually=True),
         Run(WARREN, "list_queues", eventually=True),

@@ -3,14 +3,17 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <csignal>
 #include <cstdio>
+#include <ctime>
 #include <fstream>
 #include <ranges>
 
 #include "broker/amqp_client/uri.h"
 #include "broker/base/printable.h"
 #include "broker/config/sources/secret_files.h"
+#include "broker/ctl/commands/move_folder.h"
 #include "broker/ctl/options.h"
 #include "broker/migration/migrate.h"
 #include "broker/migration/mqtt/retained_copy.h"
@@ -26,12 +29,33 @@ constexpr std::chrono::minutes request_timeout{10};  // exporting many queues is
 constexpr std::uint16_t http_above_amqp = 10000;
 constexpr std::int64_t usual_grace_s = 6;  // client libraries reconnect after 5 s by default
 
-volatile std::sig_atomic_t interrupted = 0;
+constexpr std::chrono::seconds request_timeout_after_signal{15};
+constexpr std::time_t orderly_stop_s = 30;
 
-// A second signal terminates the process immediately.
+std::atomic<std::time_t> interrupted_at = 0;
+
+// A further signal terminates the process, but only once it has had time to save its messages.
 void on_signal(int number) {
-  interrupted = 1;
+  const std::time_t now = std::time(nullptr);
+  if (interrupted_at == 0) interrupted_at = now;
+  if (now < interrupted_at + orderly_stop_s || number == SIGHUP) return;
   std::signal(number, SIG_DFL);
+  std::raise(number);
+}
+
+void stop_on_signals() {
+  for (const int number : {SIGINT, SIGTERM, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM, SIGXCPU})
+    std::signal(number, on_signal);
+  // Under nohup, the migration continues.
+  if (std::signal(SIGHUP, on_signal) == SIG_IGN) std::signal(SIGHUP, SIG_IGN);
+  for (const int number : {SIGPIPE, SIGXFSZ})
+    std::signal(number, SIG_IGN);
+}
+
+// Unlike fmt::print(), it does not fail when the terminal is gone.
+void print_if_possible(std::FILE* out, const std::string& text) {
+  std::fputs(text.c_str(), out);
+  std::fflush(out);
 }
 
 // `prefix` is the part of the path before /api/, and may be empty.
@@ -45,8 +69,8 @@ migration::Api api_at(const std::string& whose, const Target& place,
         Target target = place;
         target.user = account.user;
         target.password = account.password;
-        auto reply =
-            ask(target, {request.method, prefix + request.path, request.body}, request_timeout);
+        auto reply = ask(target, {request.method, prefix + request.path, request.body},
+                         interrupted_at == 0 ? request_timeout : request_timeout_after_signal);
         if (!reply) return std::unexpected(reply.error());
         return migration::Api::Response{reply->status, std::move(reply->body),
                                         std::move(reply->warnings), std::move(reply->bytes)};
@@ -72,17 +96,16 @@ class Bar {
     next_line_ = Clock::now() + std::chrono::seconds(2);
     constexpr std::uint64_t width = 30;
     const std::uint64_t all = progress.moved + progress.waiting;
-    fmt::print("{}[{:<{}}] {:3}%  {} of {} messages{}", is_terminal_ ? "\r" : "",
-               std::string(width * progress.moved / all, '#'), width, 100 * progress.moved / all,
-               progress.moved, all, is_terminal_ ? "\033[K" : "\n");
-    std::fflush(stdout);
+    print_if_possible(stdout,
+                      fmt::format("{}[{:<{}}] {:3}%  {} of {} messages{}", is_terminal_ ? "\r" : "",
+                                  std::string(width * progress.moved / all, '#'), width,
+                                  100 * progress.moved / all, progress.moved, all,
+                                  is_terminal_ ? "\033[K" : "\n"));
   }
 
   void line(std::FILE* out, const std::string& text) const {
-    if (is_terminal_) fmt::print("\r\033[K");
-    std::fflush(stdout);
-    fmt::print(out, "{}\n", printable(text));
-    std::fflush(out);
+    if (is_terminal_) print_if_possible(stdout, "\r\033[K");
+    print_if_possible(out, printable(text) + "\n");
   }
 
  private:
@@ -175,6 +198,9 @@ Outcome<migration::Plan> plan_of(const Options& options) {
   if (!mqtt) return std::unexpected(mqtt.error());
   auto topics = retained_topics_of(options);
   if (!topics) return std::unexpected(topics.error());
+  migration::Folder save_to = move_folder(options.value("--save-to"));
+  if (options.value("--save-to") && !save_to.is_writable)
+    return shovel::fault("--save-to: no file can be created in '{}'", save_to.path);
   const Target source = source_api(*from, *http, options.value("--http").has_value());
   return migration::Plan{.from = *from,
                          .to = *to,
@@ -187,7 +213,11 @@ Outcome<migration::Plan> plan_of(const Options& options) {
                          .stream_port = static_cast<std::uint16_t>(stream_port),
                          .retained_topics = *std::move(topics),
                          .waits = !options.has("--no-wait"),
-                         .reconnect_grace = std::chrono::seconds(grace_s)};
+                         .reconnect_grace = std::chrono::seconds(grace_s),
+                         .is_dry_run = options.has("--dry-run"),
+                         .is_forced = options.has("--force"),
+                         .allows_degraded = options.has("--allow-degraded"),
+                         .save_to = std::move(save_to)};
 }
 
 int move_from(const Options& options) {
@@ -196,20 +226,22 @@ int move_from(const Options& options) {
   Bar bar;
   plan->inform = [&](const std::string& text) { bar.line(stdout, text); };
   plan->warn = [&](const std::string& text) { bar.line(stderr, "Warning: " + text); };
+  bool is_stopping = false;
   plan->report = [&](const migration::Progress& progress) {
     if (!options.quiet) bar.draw(progress);
-    return interrupted == 0;
+    if (interrupted_at != 0 && !std::exchange(is_stopping, true))
+      bar.line(stderr, "Stopping once the messages in transit are safe ...");
+    return !is_stopping;
   };
-  std::signal(SIGINT, on_signal);
-  std::signal(SIGTERM, on_signal);
+  if (!plan->is_dry_run) stop_on_signals();
   const Outcome<migration::Completion> moved = migration::migrate(*std::move(plan));
   if (moved && *moved != migration::Completion::stopped)
     return *moved == migration::Completion::all ? exit_ok : exit_data;
   bar.line(stderr, moved ? "Stopped." : "Error:");
   if (!moved) bar.line(stderr, moved.error());
   bar.line(stderr,
-           "Nothing is lost, except any MQTT messages of QoS 0 that were in transit. Run the same "
-           "command again to resume the migration.");
+           "Nothing is lost, apart from any risks that the plan names. Run the same command again "
+           "to resume the migration.");
   return moved ? exit_timeout : exit_unavailable;
 }
 
@@ -224,7 +256,7 @@ constexpr Command move_from_table[] = {
           "amqps://USER:PASSWORD@HOST?cacertfile=FILE; --cacertfile is for the destination."),
      "[--http URL] [--to URI] [--window N] [--grace N] [--whole-ttl] [--no-wait] "
      "[--read-as PROTOCOL] [--mqtt URI] [--retained-topics FILE] [--stream-port PORT] "
-     "[--source-password-file FILE] URI",
+     "[--source-password-file FILE] [--dry-run] [--force] [--allow-degraded] [--save-to DIR] URI",
      1, 1, move_from},
 };
 

@@ -176,6 +176,15 @@ void add_slice_from_headers(Message& message) {
   message.native = std::move(native);
 }
 
+// A conversion always sets the delivery mode, and only an annotation becomes a nested table.
+bool is_published_over_amqp091(const Message& amqp091_view) {
+  const amqp::PropertyScan scan = amqp::scan_properties(amqp091_view.properties).value();
+  const amqp::FieldTable headers = amqp::headers_of(scan);
+  return !scan.delivery_mode || std::ranges::any_of(headers.fields(), [](const amqp::Field& field) {
+    return !field.name.starts_with("x-") && field.value.get_if<amqp::FieldTable>() != nullptr;
+  });
+}
+
 bool is_readable_over_amqp10(const Message& amqp091_view) {
   if (amqp091_view.properties.size() > largest_converted_properties) return false;
   const amqp::BasicProperties properties = amqp::decode_properties(amqp091_view.properties).value();

@@ -23,6 +23,9 @@ void add_slice_from_headers(Message& message);
 bool is_readable_over_amqp10(const Message& amqp091_view);
 bool is_readable_over_amqp091(const Message& amqp10_view);
 
+// Whether the view has something that no conversion by RabbitMQ produces, and so is complete.
+bool is_published_over_amqp091(const Message& amqp091_view);
+
 // What an AMQP 1.0 consumer would miss if the message had no slice.
 enum class SliceValue : std::uint8_t { nothing, encoding, content };
 // REQUIRES: the message has an AMQP 1.0 slice.

@@ -101,7 +101,7 @@ std::optional<ReadPlanner::Pass> ReadPlanner::next(std::uint64_t wanted) {
 bool ReadPlanner::take(Message& message) {
   ++progress_.arrived;
   if (pass_.protocol == Protocol::amqp10) complete_amqp10_delivery(message);
-  progress_.has_met_new |= follows_requeues() && shown_count(message) == 0;
+  progress_.has_met_new |= options_.is_quorum && shown_count(message) == 0;
   // From RabbitMQ 4.3, an inherited count may use up the limit too.
   const std::uint64_t used =
       options_.has_acquired_count ? shown_count(message) : requeues_of(message);
@@ -158,23 +158,23 @@ ReadPlanner::Sighting* ReadPlanner::find(Message& message) {
     // No requeued message comes before one that the preview has requeued for the first time.
     const bool has_restarted = seen.may_restart_count && requeues == 1 && !progress_.has_returned;
     // An equal message may be among the unknown ones that were requeued before.
-    const bool is_too_new = follows_requeues() && requeues < seen.requeues && !has_restarted;
+    const bool is_too_new = options_.is_quorum && requeues < seen.requeues && !has_restarted;
     if (!seen.is_delivered && !is_too_new && seen.fingerprint &&
         seen.fingerprint->matches(fingerprint))
       return &seen;
   }
   const bool is_confirmed =
-      follows_requeues() ? requeues == expected.requeues : expected.is_second_attempt;
+      options_.is_quorum ? requeues == expected.requeues : expected.is_second_attempt;
   return is_confirmed && expected.fingerprint->resembles(fingerprint) ? &expected : nullptr;
 }
 
 ReadPlanner::Sighting& ReadPlanner::add_unknown(Message& message) {
   ++seen_;
-  progress_.has_returned |= follows_requeues() && requeues_of(message) > 0;
+  progress_.has_returned |= options_.is_quorum && requeues_of(message) > 0;
   const bool has_expected = !pass_.is_preview && progress_.cursor < sightings_.size();
   Sighting& seen =
       sightings_.emplace_back(sighting_of(message, recovery_.single_previews > 0 ? 1 : 0));
-  if (!has_expected || follows_requeues()) return seen;
+  if (!has_expected || options_.is_quorum) return seen;
   Sighting& expected = sightings_[progress_.cursor];
   if (expected.seen_over == pass_.protocol || !expected.fingerprint->resembles(*seen.fingerprint))
     return seen;
@@ -208,8 +208,7 @@ void ReadPlanner::restore_redelivered(Message& message, std::uint64_t own_requeu
   }
   const std::uint8_t priority = std::min(
       options_.max_priority, amqp::scan_properties(message.properties)->priority.value_or(0));
-  if (recovery_.has_failed && recovery_.undelivered_from[priority] && !options_.has_other_consumers)
-    message.redelivered = false;
+  if (recovery_.has_failed && recovery_.undelivered_from[priority]) message.redelivered = false;
   if (!message.redelivered) recovery_.undelivered_from.set(priority);
 }
 
@@ -255,10 +254,8 @@ void ReadPlanner::finish(bool has_failed) {
 void ReadPlanner::on_failed_preview() {
   options_.first = other_than(pass_.protocol);
   batch_ = 1;
-  if (!follows_requeues()) {
-    if (options_.is_quorum)
-      recovery_.single_passes = std::max(recovery_.single_passes, pass_.limit);
-  } else if (pass_.limit > 1) {
+  if (!options_.is_quorum) return;
+  if (pass_.limit > 1) {
     recovery_.single_previews = pass_.limit - progress_.taken;
     seen_ -= progress_.arrived - progress_.taken;
     sightings_.clear();

@@ -1,6 +1,7 @@
 // ReadPlanner: decides how the messages of one queue of RabbitMQ 4 are read twice, and joins their
 // two views. A *preview* reads a batch over one protocol and leaves it at the source, which
-// requeues it. The next pass takes the same messages over the other protocol. Pure: one thread.
+// requeues it. The next pass takes the same messages over the other protocol. A quorum queue puts a
+// requeued message behind the other requeued ones. Pure: one thread.
 // docs/internals/decisions/0039-migrating-all-protocols.md.
 #pragma once
 
@@ -20,12 +21,15 @@ namespace warren::migration {
 
 enum class Protocol : std::uint8_t { amqp091, amqp10 };
 
+// The first read counts as a delivery, and so does an interruption of the second.
+inline constexpr std::uint64_t least_limit_for_two_reads = 2;
+
 class ReadPlanner {
  public:
   struct Options {
     std::uint16_t window = 1;
     Protocol first = Protocol::amqp091;  // of previews, until the source fails over it
-    bool is_quorum = false, has_other_consumers = false;
+    bool is_quorum = false;
     std::optional<std::uint64_t> delivery_limit;
     std::uint8_t max_priority = 0;  // of a classic queue
     // RabbitMQ 4.3 counts requeues in x-acquired-count. Before, that is a header like any other.
@@ -48,6 +52,7 @@ class ReadPlanner {
   // Ends the pass. `has_failed`: the source could not convert a message, and has requeued all.
   void finish(bool has_failed);
 
+  bool has_previewed_messages() const { return !sightings_.empty(); }
   bool has_left_messages() const { return progress_.arrived > progress_.taken; }
   // Several passes in a row have moved nothing.
   bool is_stuck() const;
@@ -85,9 +90,6 @@ class ReadPlanner {
     std::bitset<256> undelivered_from;  // by priority: the rest of a classic queue is undelivered
   };
 
-  // A quorum queue puts a requeued message behind the other requeued ones. Their order can be
-  // followed only while no other consumer takes some.
-  bool follows_requeues() const { return options_.is_quorum && !options_.has_other_consumers; }
   std::span<const char* const> count_headers() const;
   std::uint64_t shown_count(const Message& message) const;
   std::uint64_t requeues_of(const Message& message) const;

@@ -7,11 +7,14 @@
 namespace warren::migration {
 
 Components::Components(const Plan& plan, const BrokerInventory& source,
-                       const BrokerInventory& destination)
+                       const BrokerInventory& destination, const Preflight& preflight,
+                       SavedMessages& saved)
     : plan(plan),
       source(source),
       destination(destination),
+      preflight(preflight),
       from_rabbitmq(source.is_rabbitmq()),
+      saved(saved),
       checkpoint(plan.destination, source.cluster, destination.definitions),
       reverse_checkpoint(plan.source, destination.cluster, source.definitions),
       definition_sync(plan.destination, checkpoint.cut_over(),
@@ -19,7 +22,7 @@ Components::Components(const Plan& plan, const BrokerInventory& source,
                        [this](const std::string& text) { warn_once(text); }}),
       federation({plan.source, source}, {plan.destination, destination}, checkpoint,
                  {plan.inform, [this](const std::string& text) { report_omission(text); }}),
-      transfer(transfer_options(), checkpoint),
+      transfer(transfer_options(), checkpoint, ledger, saved, room),
       streams(stream_options(), checkpoint),
       loss_check(plan.destination),
       wills(plan.source, plan.destination),
@@ -30,6 +33,7 @@ QueueTransfer::Options Components::transfer_options() {
       .from = plan.from,
       .to = plan.to,
       .window = plan.window,
+      .max_message_bytes = preflight.max_message_bytes,
       .whole_ttl = plan.whole_ttl,
       .from_rabbitmq = from_rabbitmq,
       .from_rabbitmq_4 = source.is_rabbitmq_4(),

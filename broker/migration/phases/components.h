@@ -8,13 +8,16 @@
 #include "broker/migration/broker_inventory.h"
 #include "broker/migration/checkpoint.h"
 #include "broker/migration/definition_sync.h"
+#include "broker/migration/expiry_hold.h"
 #include "broker/migration/federation_handover.h"
 #include "broker/migration/loss_check.h"
 #include "broker/migration/migrate.h"
 #include "broker/migration/mqtt/delayed_wills.h"
 #include "broker/migration/mqtt/mqtt_sessions.h"
 #include "broker/migration/mqtt/retained_copy.h"
+#include "broker/migration/plan/preflight.h"
 #include "broker/migration/queue_transfer.h"
+#include "broker/migration/saved/saved_markers.h"
 #include "broker/migration/streams/stream_transfer.h"
 
 namespace warren::migration {
@@ -22,7 +25,8 @@ namespace warren::migration {
 class Components {
  public:
   // `plan` must already use the migration user's account at the destination.
-  Components(const Plan& plan, const BrokerInventory& source, const BrokerInventory& destination);
+  Components(const Plan& plan, const BrokerInventory& source, const BrokerInventory& destination,
+             const Preflight& preflight, SavedMessages& saved);
 
   // Both give each text only once. An omission also makes the migration incomplete.
   void warn_once(const std::string& text);
@@ -32,7 +36,13 @@ class Components {
   const Plan& plan;
   const BrokerInventory& source;  // both from before the migration
   const BrokerInventory& destination;
+  const Preflight& preflight;
   const bool from_rabbitmq;
+  Ledger ledger;
+  SavedMessages& saved;
+  SavedMarkers markers{plan, source, destination, saved};
+  DestinationRoom room{plan.source, plan.destination};
+  ExpiryHold expiry{plan.destination};
   Checkpoint checkpoint;
   Checkpoint reverse_checkpoint;  // of an earlier migration in the other direction
   DefinitionSync definition_sync;

@@ -1,6 +1,7 @@
 #include "broker/migration/phases/rounds.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "broker/migration/audit.h"
@@ -19,7 +20,8 @@ Outcome<std::vector<Queue>> Rounds::list(const std::string& vhost, Discrepancies
   if (!rows) return std::unexpected(rows.error());
   std::vector<Queue> queues;
   for (const json::value& row : items_of(*rows))
-    queues.push_back(Queue::of(row));
+    if (Queue& queue = queues.emplace_back(Queue::of(row)); parts_.from_rabbitmq && !queue.quorum)
+      queue.delivery_limit.reset();
   const auto is_private = [](const Queue& one) {
     return one.exclusive || one.name.starts_with("amq.");
   };
@@ -40,6 +42,7 @@ Outcome<std::vector<Queue>> Rounds::list(const std::string& vhost, Discrepancies
     if (auto loaded = *cancelled ? definitions_.reload() : Outcome<>(); !loaded)
       return std::unexpected(loaded.error());
   }
+  const std::vector<Queue> deleted = update_ledger(vhost, queues);
   const Broker destination =
       parts_.definition_sync.routes(vhost).direct_enqueue ? Broker::warren : Broker::rabbitmq;
   if (auto checked = parts_.loss_check.check(vhost, destination, *rows, queues); !checked)
@@ -49,10 +52,63 @@ Outcome<std::vector<Queue>> Rounds::list(const std::string& vhost, Discrepancies
       discrepancies[{vhost, queue.name}] = {"it is missing from the source's definitions"};
   std::erase_if(queues, is_new);
   parts_.sessions.assign(queues);
+  parts_.expiry.on_listed(vhost, queues);
+  queues.insert(queues.end(), deleted.begin(), deleted.end());
   for (const Queue& queue : queues)
     if (auto planned = queue.stream ? parts_.streams.plan(queue) : Outcome<>(); !planned)
       return std::unexpected(planned.error());
   return queues;
+}
+
+// Gives each queue a row. Returns those that the source has deleted, but that have saved messages.
+std::vector<Queue> Rounds::update_ledger(const std::string& vhost,
+                                         const std::vector<Queue>& queues) {
+  std::set<std::string> listed;
+  for (const Queue& queue : queues) {
+    listed.insert(queue.name);
+    parts_.ledger[{vhost, queue.name}].is_stream = queue.stream;
+  }
+  std::vector<Queue> deleted;
+  for (auto at = parts_.ledger.lower_bound({vhost, ""});
+       at != parts_.ledger.end() && at->first.first == vhost; ++at) {
+    if (listed.contains(at->first.second)) continue;
+    at->second.on_deleted_at_source();
+    if (at->second.saved > 0) deleted.push_back({.vhost = vhost, .name = at->first.second});
+  }
+  return deleted;
+}
+
+Outcome<> Rounds::hold_expiry(const std::string& vhost) {
+  const bool is_active =
+      parts_.definition_sync.all_vhosts_live() || parts_.checkpoint.is_cut_over(vhost);
+  return is_active && !parts_.destination.is_rabbitmq() ? parts_.expiry.apply(vhost) : Outcome<>();
+}
+
+Outcome<RoundResult> Rounds::transfer(const std::vector<Queue>& queues, Verify goal) {
+  const std::string& vhost = queues.front().vhost;
+  std::vector<Queue> over_amqp;
+  for (const Queue& queue : queues) {
+    parts_.ledger[{vhost, queue.name}].is_verified = false;
+    if (!parts_.streams.is_direct(queue)) over_amqp.push_back(queue);
+  }
+  Outcome<RoundResult> found;
+  if (!over_amqp.empty())
+    found = parts_.transfer.round(over_amqp, parts_.definition_sync.routes(vhost), goal);
+  if (found) parts_.streams.copy(queues, goal, *found);
+  for (const Queue& queue : queues) {
+    LedgerRow& row = parts_.ledger[{vhost, queue.name}];
+    if (const StreamCopy* copy = parts_.streams.copy_of(queue)) row.confirmed = copy->copied();
+    if (parts_.streams.is_direct(queue)) {
+      row.is_verified = goal == Verify::nothing_left;
+      row.at_source = queue.listed_messages;
+    }
+    row.is_verified &= found && !parts_.transfer.is_stopped() &&
+                       !found->discrepancies.contains({vhost, queue.name});
+    if (found && found->has_consumers.contains(queue.name))
+      parts_.expiry.on_counted(queue, found->has_consumers[queue.name]);
+  }
+  if (found) parts_.markers.update(vhost);
+  return found;
 }
 
 // RabbitMQ counts a classic queue on request, but quorum queues and streams only periodically.
@@ -79,27 +135,25 @@ Outcome<RoundResult> Rounds::run(Verify goal, const Discrepancies* only) {
     auto queues = list(vhost, all.discrepancies);
     if (queues && await_current_counts(*queues, goal)) queues = list(vhost, all.discrepancies);
     if (!queues) return std::unexpected(queues.error());
+    if (auto held = hold_expiry(vhost); !held) return std::unexpected(held.error());
+    // A queue without a count has been declared since the first check.
     if (only != nullptr)
-      std::erase_if(*queues, [&](const Queue& one) { return !only->contains({vhost, one.name}); });
+      std::erase_if(*queues, [&](const Queue& one) {
+        return !only->contains({vhost, one.name}) &&
+               (goal != Verify::nothing_left || parts_.ledger[{vhost, one.name}].at_source);
+      });
     if (queues->empty() || parts_.transfer.is_stopped()) continue;
     if (goal == Verify::nothing_left)
       if (auto listed = add_listed_messages(parts_.plan.source, vhost, *queues); !listed)
         return std::unexpected(listed.error());
-    std::vector<Queue> over_amqp = *queues;
-    std::erase_if(over_amqp, [this](const Queue& one) { return parts_.streams.is_direct(one); });
-    Outcome<RoundResult> found;
-    if (!over_amqp.empty())
-      found = parts_.transfer.round(over_amqp, parts_.definition_sync.routes(vhost), goal);
+    Outcome<RoundResult> found = transfer(*queues, goal);
     if (!found) return found;
-    parts_.streams.copy(*queues, goal, *found);
     all.found += found->found;
     all.missed += found->missed;
     all.left += found->left;
     all.discrepancies.merge(found->discrepancies);
     for (const std::string& failure : found->failures)
       parts_.report_omission(failure + "; its messages stay at the source");
-    for (const std::string& loss : found->losses)
-      parts_.report_omission(loss);
   }
   return all;
 }

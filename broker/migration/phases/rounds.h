@@ -27,12 +27,16 @@ class Rounds {
   Outcome<RoundResult> verify(Verify goal);
   // Until the migration ends, a discrepancy is only a warning, because it may still be resolved.
   void report(const Discrepancies& discrepancies, bool is_final);
+  // Calls ExpiryHold::apply() if the vhost is active at a Warren.
+  Outcome<> hold_expiry(const std::string& vhost);
 
   // The source may have had a client until now, so its listed counts may be out of date.
   void on_source_in_use() { last_in_use_ = Clock::now(); }
 
  private:
   Outcome<std::vector<Queue>> list(const std::string& vhost, Discrepancies& discrepancies);
+  std::vector<Queue> update_ledger(const std::string& vhost, const std::vector<Queue>& queues);
+  Outcome<RoundResult> transfer(const std::vector<Queue>& queues, Verify goal);
   bool await_current_counts(const std::vector<Queue>& queues, Verify goal);
 
   Components& parts_;

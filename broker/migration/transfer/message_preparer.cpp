@@ -18,6 +18,11 @@ constexpr std::size_t placement_bytes = 1024;
 bool MessagePreparer::address(Worker& worker, Message& message, const Queue& queue,
                               const Routes& routes) {
   if (queue.session) state_.options.on_session_message(queue.vhost, message.routing_key);
+  if (message.body.size() > state_.options.max_message_bytes)
+    return stop_at(queue,
+                   fmt::format("its next message has {} bytes: raise max_message_size at the "
+                               "destination, which is {}",
+                               message.body.size(), state_.options.max_message_bytes));
   if (!routes.direct_enqueue && keeps_slices() && needs_amqp10(message))
     return address_to_link(message, queue, routes);
   if (routes.direct_enqueue && !prepare_slice(message, queue, worker.engine.destination()))
@@ -61,7 +66,9 @@ asio::awaitable<Outcome<shovel::TransferEnd*>> MessagePreparer::open_link(Worker
   worker.destination_link =
       std::make_unique<shovel::Link>(worker.engine.shared_event(), nullptr, migration_name,
                                      "/queues/" + amqp10::percent_encode(queue.name));
-  const Outcome<> opened = co_await worker.destination_link->open(state_.options.to);
+  Uri to = state_.options.to;
+  to.vhost = queue.vhost;
+  const Outcome<> opened = co_await worker.destination_link->open(std::move(to));
   if (!opened) co_return std::unexpected(opened.error());
   co_return worker.destination_link.get();
 }

@@ -7,28 +7,31 @@
 
 namespace warren::migration {
 
-namespace {
-
-// The first read counts as a delivery, and so does an interruption of the second.
-constexpr std::uint64_t least_limit_for_two_reads = 2;
-
-}  // namespace
-
 asio::awaitable<Outcome<>> RoundPlanner::plan(Worker& worker, const std::vector<Queue>& queues,
                                               const Routes& routes, Verify verify) {
   for (const Queue& queue : queues) {
     const QueueState state = state_.of(queue);
+    LedgerRow& row = state_.row_of(queue);
     state_.result.left += state.is_full;
+    if (state.is_full)
+      state_.add_left_behind(queue, row.at_source.value_or(0) + row.saved,
+                             {"the destination refuses them"});
     if (state_.stopped || state.failed || state.is_full || must_wait(queue, routes) ||
         (state.deferred && routes.unbound))
       continue;
     const auto status = co_await inspect_queue(worker.engine.source(), queue.name);
     if (!status) co_return fault("the source: {}", status.error());
-    if (status->refusal == 0)
+    // At a RabbitMQ, this restarts the x-expires of a classic queue.
+    if (queue.expires && !routes.direct_enqueue)
+      (void)co_await inspect_queue(worker.engine.destination(), queue.name);
+    if (row.saved > 0) tasks_.push_back({queue, row.saved, 0, verify, 0, true});
+    if (is_gone(*status))
+      row.on_deleted_at_source();
+    else if (status->refusal == 0)
       plan_task(queue, *status, verify);
-    else if (status->refusal == 403 || (status->refusal == 404 && !is_gone(*status)))
+    else if (status->refusal == 403 || status->refusal == 404)
       state_.skip_queue(queue, status->reason);
-    else if (!is_gone(*status))
+    else
       state_.add_discrepancy(queue, {"it cannot be counted: " + status->reason});
   }
   merge_session_tasks();
@@ -51,7 +54,13 @@ void RoundPlanner::plan_task(const Queue& queue, const QueueStatus& status, Veri
       queue.stream ? state_.checkpoint.stream_position(queue).value_or(StreamPosition()).next : 0;
   const Task task{queue, status.messages - std::min(status.messages, read), status.consumers,
                   verify, status.messages};
-  if (!task.is_probe() && !may_read(queue)) return;
+  LedgerRow& row = state_.row_of(queue);
+  row.at_source = status.messages > 0 ? status.messages : queue.listed_messages.value_or(0);
+  row.has_other_exits |= status.consumers > 0 || queue.ttl_ms || queue.has_max_length;
+  // A discrepancy or a failure in this round revokes it.
+  row.is_verified = verify == Verify::nothing_left && (queue.stream || task.is_probe());
+  state_.result.has_consumers[queue.name] = status.consumers > 0;
+  if (!task.is_probe() && (!may_read(queue) || waits_for_consumers(task))) return;
   state_.progress.waiting += task.messages;
   if (!task.is_probe()) return tasks_.push_back(task);
   if (verify == Verify::no) return;
@@ -67,7 +76,22 @@ void RoundPlanner::plan_task(const Queue& queue, const QueueStatus& status, Veri
   if (queue.in_minority)
     return state_.add_discrepancy(
         queue, {"it cannot be counted: a majority of its replicas is not online"});
-  tasks_.push_back(task);
+  // Only a leader counts consumers, so the probe is not needed then.
+  if (status.consumers == 0) tasks_.push_back(task);
+}
+
+// A connected MQTT client takes its messages itself, and RabbitMQ drops those that it is sent again
+// at QoS 0.
+bool RoundPlanner::waits_for_consumers(const Task& task) {
+  const std::string_view reason = state_.reason_to_wait(task.queue);
+  if (task.consumers == 0 || (reason.empty() && !task.queue.session)) return false;
+  if (task.verify == Verify::nothing_left)
+    state_.add_left_behind(task.queue, task.messages, {"it has consumers at the source"});
+  else if (!task.queue.session)
+    state_.options.warn(
+        fmt::format("{}: its messages move when its consumers have left the source, because {}",
+                    name_of(task.queue), reason));
+  return true;
 }
 
 // Reports what a queue with messages would lose, before it is read. Returns whether to read it.
@@ -87,9 +111,11 @@ bool RoundPlanner::may_read(const Queue& queue) {
 void RoundPlanner::merge_session_tasks() {
   std::map<const MqttSession*, std::size_t> positions;
   for (Task& task : std::exchange(tasks_, {})) {
-    if (state_.is_read_over_mqtt(task.queue) && !task.is_probe()) {
+    if (state_.is_read_over_mqtt(task.queue) && !task.is_probe() && !task.is_saved) {
       const auto [first, is_new] = positions.emplace(task.queue.session.get(), tasks_.size());
       if (!is_new) tasks_[first->second].messages += task.messages;
+      if (!is_new && task.verify == Verify::nothing_left)
+        state_.add_discrepancy(task.queue, {"it is still receiving messages at the source"});
       if (!is_new) continue;
     }
     tasks_.push_back(std::move(task));

@@ -21,6 +21,7 @@ class RoundPlanner {
 
  private:
   void plan_task(const Queue& queue, const QueueStatus& status, Verify verify);
+  bool waits_for_consumers(const Task& task);
   bool may_read(const Queue& queue);
   void merge_session_tasks();
   void warn_about_auto_delete(const Queue& queue) const;

@@ -5,75 +5,128 @@
 #include "broker/migration/amqp10/double_read.h"
 #include "broker/migration/amqp10/message_views.h"
 #include "broker/migration/mqtt/session_source.h"
+#include "broker/migration/saved/saved_source.h"
+#include "broker/migration/transfer/delivery_guard.h"
 
 namespace warren::migration {
 
 namespace {
 
-// Nothing drains a full queue before cutover, so stop waiting for it.
-constexpr std::chrono::seconds retry_timeout_before_cutover{3};
 // A stream's length includes entries that are not messages, so it never proves that more will come.
 constexpr int max_empty_stream_reads = 10;
 constexpr std::int32_t lowest_priority = -1'000'000;
+
+bool is_connected(TransferEngine& engine) {
+  return engine.source().is_connected() && engine.destination().is_connected();
+}
+
+bool dead_letters_refused(const Queue& queue) {
+  return queue.capacity && queue.capacity->dead_letters_refused;
+}
 
 }  // namespace
 
 asio::awaitable<Outcome<>> TaskRunner::run_task(Worker& worker, const Task& task,
                                                 const Routes& routes) {
-  TransferEngine& engine = worker.engine;
   const Queue& queue = task.queue;
   QueueState& state = state_.of(queue);
+  // No message may overtake the saved ones.
+  if (!task.is_saved && (state.is_full || state_.row_of(queue).saved > 0)) co_return Outcome<>();
   const std::uint64_t before = state.moved;
-  const Outcome<TransferResult> result = co_await transfer(worker, task, routes);
+  const std::uint64_t room = co_await await_room(worker, task);
+  Outcome<TransferResult> result = TransferResult::done;
+  if (room > 0) result = co_await transfer(worker, task, routes, room);
   if (const auto link = std::exchange(worker.destination_link, nullptr))
     co_await link->disconnect();
-  const bool is_connected = engine.source().is_connected() && engine.destination().is_connected();
   state.is_full = false;
   state.lost_while_full =
-      worker.is_waiting && (!is_connected || worker.connections.has_lost_link());
+      worker.is_waiting && (!is_connected(worker.engine) || worker.connections.has_lost_link());
   state.deferred = result && *result != TransferResult::done;
-  record_progress(task, state.moved - before);
+  const std::uint64_t moved = state.moved - before;
+  const std::uint64_t missed = task.messages - std::min(task.messages, moved);
+  record_progress(task, moved);
   // A stream's length includes stored offsets, so verify_copy() decides what is missing.
   if (!queue.stream || task.verify == Verify::no || result != TransferResult::done)
-    state_.result.missed += task.messages - std::min(task.messages, state.moved - before);
-  if (task.verify != Verify::no && !queue.stream) verify_transfer(task, state.moved - before);
-  if (result == TransferResult::refused && !state_.stopped) {
-    if (queue.dead_letters_refused)
-      state_.skip_queue(
-          queue,
-          "it is full at the destination, which has dead-lettered copies of the messages "
-          "that it refused");
-    else
-      state_.add_discrepancy(queue, {"it is full at the destination", true});
+    state_.result.missed += missed;
+  // The round of a parked worker is over, and a later one verifies the queue.
+  if (!worker.is_waiting) {
+    if (room < task.messages || result == TransferResult::refused)
+      state_.add_left_behind(queue, missed, {"it is full at the destination", moved == 0});
+    else if (task.verify != Verify::no && !queue.stream)
+      verify_transfer(task, moved);
   }
+  if (result == TransferResult::refused && !state_.stopped && dead_letters_refused(queue))
+    state_.skip_queue(queue,
+                      "it is full at the destination, which has dead-lettered copies of the "
+                      "messages that it refused");
   if (result == TransferResult::deferred && !state.obstacle.empty())
     state_.skip_queue(queue, state.obstacle);
   if (result || state.lost_while_full || result.error().contains("in exclusive use"))
     co_return Outcome<>();
+  co_return co_await handle_error(worker, task, result.error());
+}
+
+// Returns how many messages to take. It waits for the end of an alarm, but not for a full queue.
+asio::awaitable<std::uint64_t> TaskRunner::await_room(Worker& worker, const Task& task) {
+  const Queue& queue = task.queue;
+  if (queue.stream || task.is_probe()) co_return UINT64_MAX;
+  while (!state_.stopped && state_.room.has_alarm()) {
+    state_.options.warn(
+        "the destination has a memory or disk alarm. The migration waits for its end");
+    co_await worker.engine.event().wait(shovel::Clock::now() + std::chrono::seconds(1));
+  }
+  if (state_.stopped) co_return 0;
+  if (state_.room.is_storage_full(queue.vhost)) {
+    state_.options.warn(
+        fmt::format("vhost '{}' has reached max-stored-bytes at the destination. Its messages wait "
+                    "at the source "
+                    "until you raise the limit or consumers make room",
+                    queue.vhost));
+    co_return 0;
+  }
+  if (!queue.capacity) co_return UINT64_MAX;
+  const auto there = co_await inspect_queue(worker.engine.destination(), queue.name);
+  if (!there) co_return UINT64_MAX;
+  const std::uint64_t places = state_.room.free_places(queue, there->messages);
+  if (places == 0)
+    state_.options.warn(fmt::format(
+        "{} is full at the destination. Its messages wait at the source until there is room",
+        name_of(queue)));
+  // Consumers make room faster than rounds could measure it.
+  co_return places > 0 && there->consumers > 0 && !dead_letters_refused(queue) ? UINT64_MAX
+                                                                               : places;
+}
+
+asio::awaitable<Outcome<>> TaskRunner::handle_error(Worker& worker, const Task& task,
+                                                    std::string error) {
+  TransferEngine& engine = worker.engine;
+  const Queue& queue = task.queue;
   if (task.is_probe() && engine.destination().is_connected()) {
-    state_.add_discrepancy(queue,
-                           {"it cannot be counted, and may have no leader: " + result.error()});
+    state_.add_discrepancy(queue, {"it cannot be counted, and may have no leader: " + error});
     co_return Outcome<>();
   }
   // RabbitMQ 3.12 closes the connection of a consumer that reaches a compressed batch.
-  if (queue.stream && result.error().starts_with("the source: INTERNAL_ERROR")) {
-    state.is_unreadable = true;
+  if (queue.stream && error.starts_with("the source: INTERNAL_ERROR")) {
+    state_.of(queue).is_unreadable = true;
     state_.add_unreadable_stream(queue);
     co_return Outcome<>();
   }
-  if (!is_connected) co_return fault("{}: {}", name_of(queue), result.error());
+  if (!is_connected(engine)) co_return fault("{}: {}", name_of(queue), error);
   const Outcome<QueueStatus> status = co_await inspect_queue(engine.source(), queue.name);
-  if (!status || !is_gone(*status)) state_.skip_queue(queue, result.error());
+  if (!status || !is_gone(*status) || task.is_saved)
+    state_.skip_queue(queue, error);
+  else
+    state_.row_of(queue).on_deleted_at_source();
   co_return Outcome<>();
 }
 
 asio::awaitable<Outcome<TransferResult>> TaskRunner::transfer(Worker& worker, const Task& task,
-                                                              const Routes& routes) {
+                                                              const Routes& routes,
+                                                              std::uint64_t room) {
   const Queue& queue = task.queue;
-  // A connected client takes its messages itself, and RabbitMQ drops those that it is sent again
-  // at QoS 0.
-  if (queue.session && task.consumers > 0) co_return TransferResult::done;
   TransferRequest request = request_for(worker, task, routes);
+  request.limit = std::min(*request.limit, room);
+  if (task.is_saved) co_return co_await send_saved(worker, queue, std::move(request));
   if (state_.is_read_over_mqtt(queue) && !task.is_probe())
     co_return co_await read_session(worker, task, routes, std::move(request));
   if (state_.is_read_twice(queue)) co_return co_await read_twice(worker, task, std::move(request));
@@ -86,7 +139,31 @@ asio::awaitable<Outcome<TransferResult>> TaskRunner::transfer(Worker& worker, co
   if (StreamCopy* stream = queue.stream ? state_.options.copy_of(queue) : nullptr)
     co_return co_await streams_.copy_with_offsets(worker, task, *stream);
   if (queue.stream) co_return co_await streams_.copy(worker.engine, task, std::move(request));
-  co_return co_await worker.engine.transfer(std::move(request));
+  DeliveryGuard guard(state_, task);
+  co_return co_await guard.transfer(worker.engine, std::move(request));
+}
+
+asio::awaitable<Outcome<TransferResult>> TaskRunner::send_saved(Worker& worker, const Queue& queue,
+                                                                TransferRequest request) {
+  const QueueName name{queue.vhost, queue.name};
+  LedgerRow& row = state_.row_of(queue);
+  request.by_get = false;
+  request.takes = nullptr;
+  Outcome<TransferResult> result = TransferResult::done;
+  for (const std::uint64_t last = row.confirmed + *request.limit;
+       result == TransferResult::done && row.saved > 0 && row.confirmed < last &&
+       !worker.engine.is_stopping();) {
+    auto messages = state_.saved.read_oldest(name);
+    if (!messages) co_return std::unexpected(messages.error());
+    SavedSource source(worker.engine.shared_event(), *std::move(messages));
+    request.source = &source;
+    request.limit = last - row.confirmed;
+    result = co_await worker.engine.transfer(request);
+    if (auto kept = state_.saved.replace_oldest(name, source.take_unacknowledged()); !kept)
+      co_return std::unexpected(kept.error());
+    row.saved = state_.saved.count(name);
+  }
+  co_return result;
 }
 
 asio::awaitable<Outcome<TransferResult>> TaskRunner::read_twice(Worker& worker, const Task& task,
@@ -94,18 +171,13 @@ asio::awaitable<Outcome<TransferResult>> TaskRunner::read_twice(Worker& worker, 
   const Queue& queue = task.queue;
   Protocol& first = state_.of(queue).preview_protocol;
   ReadPlanner planner({request.window, task.is_probe() ? Protocol::amqp091 : first, queue.quorum,
-                       task.consumers > 0, queue.delivery_limit, queue.max_priority,
+                       queue.delivery_limit, queue.max_priority,
                        state_.options.has_acquired_count});
-  const DoubleRead job{worker.connections, planner,
-                       queue.quorum ? std::optional(task.consumers) : std::nullopt,
-                       task.is_probe()};
+  DeliveryGuard guard(state_, task);
+  const DoubleRead job{worker.connections, planner, guard, queue.quorum, task.is_probe()};
   const Outcome<TransferResult> result = co_await transfer_in_both_views(job, std::move(request));
   if (!task.is_probe()) first = planner.preview_protocol();
-  if (planner.at_last_delivery() > 0)
-    state_.result.losses.push_back(fmt::format(
-        "{}: {} messages had reached the delivery limit, and could be read over only one "
-        "protocol. They have moved, but may lack properties that this protocol does not have",
-        name_of(queue), planner.at_last_delivery()));
+  state_.row_of(queue).at_last_delivery += planner.at_last_delivery();
   co_return result;
 }
 
@@ -139,14 +211,10 @@ asio::awaitable<Outcome<TransferResult>> TaskRunner::read_session(Worker& worker
     co_return fault("it cannot be read over MQTT, {}. {}", opened.error(), remedy);
   request.source = &source;
   request.limit.reset();
-  request.consumes_despite_stop = true;
-  request.address = [&](Message& message) {
-    Queue queue = task.queue;
-    queue.name = session.queue_for(message.routing_key,
-                                   !amqp::scan_properties(message.properties)->persistent());
-    return preparer_.address(worker, message, queue, routes);
-  };
-  const Outcome<TransferResult> result = co_await engine.transfer(std::move(request));
+  // The session's other queue may count a message that comes again.
+  state_.row_of(task.queue).has_other_exits = true;
+  DeliveryGuard guard(state_, task);
+  const Outcome<TransferResult> result = co_await guard.transfer(engine, std::move(request));
   source.discard_deliveries();
   const Outcome<> noted = state_.options.on_session_read(task.queue.vhost, session.client_id);
   co_return noted ? result : std::unexpected(noted.error());
@@ -165,24 +233,39 @@ TransferRequest TaskRunner::request_for(Worker& worker, const Task& task, const 
       .limit = std::clamp<std::uint64_t>(task.messages, 1, max_messages),
       .until_drained = true,
       .has_other_consumers = task.consumers > 0,
-      .by_get = queue.auto_delete || (task.is_probe() && !queue.single_active_consumer),
+      // With a delivery limit of 0, a delivery that races with basic.cancel would be dropped.
+      .by_get = queue.auto_delete ||
+                (!queue.single_active_consumer &&
+                 (task.is_probe() || (queue.delivery_limit == 0u && task.consumers > 0))),
+      .has_enough = [&worker] { return worker.is_waiting; },
       // Warren deletes the queue of a will whose client has connected.
       .mandatory = !queue.will_key || !routes.direct_enqueue,
-      .retry_timeout = retry_timeout_for(queue),
+      .gives_up =
+          [this, &worker, &queue, &routes](shovel::Clock::duration refused_for) {
+            return gives_up(worker, queue, routes, refused_for);
+          },
       .address =
           [this, &worker, &queue, &routes](Message& message) {
             return preparer_.address(worker, message, queue, routes);
           },
       .on_transferred =
-          [this, &state = state_.of(queue)](std::uint64_t more) {
+          [this, &task, &state = state_.of(queue),
+           &row = state_.row_of(queue)](std::uint64_t more) {
             state.moved += more;
+            row.confirmed += more;
+            if (!task.is_saved) row.on_taken_from_source(more);
             state_.progress.moved += more;
             state_.progress.waiting -= std::min(state_.progress.waiting, more);
-          },
-      .on_full =
-          [this, &worker, &queue](bool is_full) {
-            if (is_full && !retry_timeout_for(queue)) pool_.park(worker, queue);
           }};
+  if (state_.is_read_over_mqtt(queue) && !task.is_probe())
+    request.address = [this, &worker, &queue, &routes](Message& message) {
+      Queue own = queue;
+      own.name = queue.session->queue_for(message.routing_key,
+                                          !amqp::scan_properties(message.properties)->persistent());
+      const bool can_move = preparer_.address(worker, message, own, routes);
+      if (!can_move) state_.of(queue).obstacle = state_.of(own).obstacle;
+      return can_move;
+    };
   if (state_.uses_link(queue) && !state_.is_read_twice(queue) && !state_.is_read_over_mqtt(queue))
     request.takes = [](Message& message) {
       complete_amqp10_delivery(message);
@@ -197,11 +280,19 @@ TransferRequest TaskRunner::request_for(Worker& worker, const Task& task, const 
   return request;
 }
 
-std::optional<shovel::Clock::duration> TaskRunner::retry_timeout_for(const Queue& queue) const {
+// Refused messages are retried from memory, because each requeue counts as a delivery.
+bool TaskRunner::gives_up(Worker& worker, const Queue& queue, const Routes& routes,
+                          shovel::Clock::duration refused_for) {
+  if (worker.is_waiting) return false;
+  state_.room.on_refusal();
   // Every retry would create another dead letter.
-  if (queue.dead_letters_refused) return shovel::Clock::duration::zero();
-  if (state_.after_cutover) return std::nullopt;
-  return retry_timeout_before_cutover;
+  if (dead_letters_refused(queue)) return true;
+  if (refused_for <= brief_refusal) return false;
+  // Reading a stream again does no harm. Restoring the bindings invalidates a message's address.
+  if (queue.stream || routes.unbound) return true;
+  state_.options.warn(
+      fmt::format("the destination refuses the messages of {}. They are retried", name_of(queue)));
+  return !pool_.park(worker, queue);
 }
 
 // A queue that had ready messages may also hold others, so only a later round can find it empty.
@@ -213,8 +304,8 @@ void TaskRunner::verify_transfer(const Task& task, std::uint64_t moved) {
   if (moved > 0)
     state_.add_discrepancy(task.queue, {"it is still receiving messages at the source"});
   else if (task.messages > 0)
-    state_.add_discrepancy(task.queue,
-                           {"consumers at the source take or block its messages", true});
+    state_.add_left_behind(task.queue, task.messages,
+                           {"consumers at the source take or block them", true});
 }
 
 void TaskRunner::record_progress(const Task& task, std::uint64_t moved) {

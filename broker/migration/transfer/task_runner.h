@@ -2,7 +2,7 @@
 // records the result for the round. One thread.
 #pragma once
 
-#include <optional>
+#include <cstdint>
 
 #include "broker/migration/transfer/stream_tasks.h"
 
@@ -17,15 +17,20 @@ class TaskRunner {
   asio::awaitable<Outcome<>> run_task(Worker& worker, const Task& task, const Routes& routes);
 
  private:
+  asio::awaitable<std::uint64_t> await_room(Worker& worker, const Task& task);
+  asio::awaitable<Outcome<>> handle_error(Worker& worker, const Task& task, std::string error);
+  asio::awaitable<Outcome<TransferResult>> send_saved(Worker& worker, const Queue& queue,
+                                                      TransferRequest request);
   asio::awaitable<Outcome<TransferResult>> transfer(Worker& worker, const Task& task,
-                                                    const Routes& routes);
+                                                    const Routes& routes, std::uint64_t room);
   asio::awaitable<Outcome<TransferResult>> read_twice(Worker& worker, const Task& task,
                                                       TransferRequest request);
   asio::awaitable<Outcome<TransferResult>> read_session(Worker& worker, const Task& task,
                                                         const Routes& routes,
                                                         TransferRequest request);
   TransferRequest request_for(Worker& worker, const Task& task, const Routes& routes);
-  std::optional<shovel::Clock::duration> retry_timeout_for(const Queue& queue) const;
+  bool gives_up(Worker& worker, const Queue& queue, const Routes& routes,
+                shovel::Clock::duration refused_for);
   void verify_transfer(const Task& task, std::uint64_t moved);
   void record_progress(const Task& task, std::uint64_t moved);
 

@@ -29,14 +29,29 @@ bool TransferState::is_read_over_mqtt(const Queue& queue) const {
   return queue.session && queue.session->is_mqtt5 && options.reading == Reading::all_protocols;
 }
 
+std::string_view TransferState::reason_to_wait(const Queue& queue) const {
+  if (queue.stream) return "";
+  if (queue.needs_consumers()) return "its limits could drop them at the destination meanwhile";
+  if (is_read_twice(queue)) return "reading them twice would reorder them (see --read-as)";
+  return "";
+}
+
 void TransferState::skip_queue(const Queue& queue, const std::string& reason) {
   of(queue).failed = true;
+  row_of(queue).is_verified = false;
   result.discrepancies.erase({queue.vhost, queue.name});
   result.failures.push_back(fmt::format("{}: {}", name_of(queue), reason));
 }
 
 void TransferState::add_discrepancy(const Queue& queue, Discrepancy found) {
   result.discrepancies.insert_or_assign({queue.vhost, queue.name}, std::move(found));
+}
+
+void TransferState::add_left_behind(const Queue& queue, std::uint64_t messages,
+                                    const Discrepancy& cause) {
+  add_discrepancy(queue,
+                  {fmt::format("{} messages did not move, because {}", messages, cause.reason),
+                   cause.is_final});
 }
 
 void TransferState::add_unreadable_stream(const Queue& stream) {

@@ -1,6 +1,7 @@
 // TransferState: what the parts of a QueueTransfer share. Owned by that QueueTransfer; one thread.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -18,6 +19,9 @@ using shovel::TransferEngine;
 using shovel::TransferRequest;
 using shovel::TransferResult;
 
+// A refusal of this length may be a failover at the destination.
+inline constexpr std::chrono::seconds brief_refusal{3};
+
 // The work on one queue in one round.
 struct Task {
   Queue queue;
@@ -25,6 +29,7 @@ struct Task {
   std::uint64_t consumers = 0;  // the source's own
   Verify verify = Verify::no;
   std::uint64_t length = 0;  // for streams
+  bool is_saved = false;     // the messages come from SavedMessages
 
   // A probe requests a message from an empty queue. Only a queue with a leader can respond.
   bool is_probe() const { return !queue.stream && messages == 0; }
@@ -48,6 +53,7 @@ bool is_gone(const QueueStatus& status);
 
 struct TransferState {
   QueueState& of(const Queue& queue) { return queues[name_of(queue)]; }
+  LedgerRow& row_of(const Queue& queue) { return ledger[{queue.vhost, queue.name}]; }
 
   bool has_links() const;
   // Cancelling the consumer of an auto-delete queue deletes it, and AMQP 1.0 has no basic.get.
@@ -55,13 +61,19 @@ struct TransferState {
   // A stream stores every message in the form of AMQP 1.0.
   bool is_read_twice(const Queue& queue) const;
   bool is_read_over_mqtt(const Queue& queue) const;
+  // Why the queue is not read while it has consumers at the source, or an empty string.
+  std::string_view reason_to_wait(const Queue& queue) const;
 
   void skip_queue(const Queue& queue, const std::string& reason);
   void add_discrepancy(const Queue& queue, Discrepancy found);
+  void add_left_behind(const Queue& queue, std::uint64_t messages, const Discrepancy& cause);
   void add_unreadable_stream(const Queue& stream);
 
   QueueTransfer::Options options;
   Checkpoint& checkpoint;
+  Ledger& ledger;
+  SavedMessages& saved;
+  DestinationRoom& room;
   Progress progress;
   bool stopped = false, after_cutover = false;
   std::map<std::string, QueueState> queues;  // by name_of()

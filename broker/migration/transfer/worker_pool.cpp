@@ -10,6 +10,7 @@ namespace {
 constexpr std::size_t max_waiting_engines = 256;  // up to three file descriptors each
 constexpr std::uint64_t budget_bytes = 192u << 20;
 constexpr std::chrono::milliseconds report_interval{100};
+constexpr std::chrono::seconds confirm_timeout_after_stop{10};
 
 }  // namespace
 
@@ -35,11 +36,14 @@ Outcome<> WorkerPool::run(std::size_t count,
   return std::exchange(outcome_, {});
 }
 
-void WorkerPool::park(Worker& worker, const Queue& queue) {
-  if (worker.is_waiting || waiting_.size() >= max_waiting_engines) return;
+bool WorkerPool::park(Worker& worker, const Queue& queue) {
+  if (waiting_.size() >= max_waiting_engines) return false;
+  ++state_.result.left;
+  state_.add_discrepancy(queue, {"the destination refuses its messages"});
   worker.is_waiting = state_.of(queue).is_full = true;
   const auto is_this = [&](const Worker& one) { return &one == &worker; };
   waiting_.splice(waiting_.end(), workers_, std::ranges::find_if(workers_, is_this));
+  return true;
 }
 
 void WorkerPool::keep_engines(std::size_t count) {
@@ -66,10 +70,28 @@ bool WorkerPool::poll(std::uint64_t waiting) {
 
 void WorkerPool::finish() {
   keep_engines(0);
-  for (Worker& worker : waiting_)
-    worker.engine.request_stop();
-  while (!waiting_.empty())
+  while (!waiting_.empty()) {
+    stop(waiting_);
     run_once();
+  }
+}
+
+// A destination that is frozen or has an alarm sends no confirms, and an impatient operator would
+// kill the process before it has saved the messages.
+void WorkerPool::stop(std::list<Worker>& workers) {
+  const shovel::Clock::time_point now = shovel::Clock::now();
+  for (Worker& worker : workers) {
+    if (!worker.stop_deadline) worker.engine.request_stop();
+    if (std::exchange(worker.moved, state_.progress.moved) != state_.progress.moved ||
+        !worker.stop_deadline)
+      worker.stop_deadline = now + confirm_timeout_after_stop;
+    if (now < *worker.stop_deadline) continue;
+    worker.stop_deadline = now + confirm_timeout_after_stop;
+    const std::string reason =
+        fmt::format("no confirm in {} s", confirm_timeout_after_stop.count());
+    worker.engine.close_destination(reason);
+    if (worker.destination_link) worker.destination_link->close(reason);
+  }
 }
 
 std::size_t WorkerPool::source_connections() const {
@@ -95,9 +117,9 @@ void WorkerPool::report() {
   if (shovel::Clock::now() < next_report_) return;
   next_report_ = shovel::Clock::now() + report_interval;
   state_.stopped |= !state_.options.report(state_.progress);
-  if (state_.stopped)
-    for (Worker& worker : workers_)
-      worker.engine.request_stop();
+  if (!state_.stopped) return;
+  stop(workers_);
+  stop(waiting_);
 }
 
 }  // namespace warren::migration

@@ -7,6 +7,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <optional>
 
 #include "broker/migration/connections.h"
 #include "broker/migration/transfer/transfer_state.h"
@@ -21,6 +22,9 @@ struct Worker {
   Connections connections;
   TransferEngine& engine;
   std::unique_ptr<shovel::Link> destination_link;  // for the current queue, at a RabbitMQ
+  // Set by a stop: when to give up waiting for confirms, unless more than `moved` messages move.
+  std::optional<shovel::Clock::time_point> stop_deadline;
+  std::uint64_t moved = 0;
   bool is_busy = false;
   bool is_waiting = false;  // for room in a full queue; the round continues without it
 };
@@ -33,8 +37,8 @@ class WorkerPool {
   // Runs `job` on `count` workers until each has finished or is parked. Returns the first error.
   Outcome<> run(std::size_t count, const std::function<asio::awaitable<Outcome<>>(Worker&)>& job);
   // Lets the worker wait for room outside the round. Requeueing its messages and retrying later
-  // would count against their delivery limit.
-  void park(Worker& worker, const Queue& queue);
+  // would count against their delivery limit. Returns false if too many are waiting.
+  bool park(Worker& worker, const Queue& queue);
   // Closes the connections of all but `count` workers. Parked workers are not affected.
   void keep_engines(std::size_t count);
 
@@ -56,6 +60,7 @@ class WorkerPool {
  private:
   void run_once();
   void report();
+  void stop(std::list<Worker>& workers);
 
   TransferState& state_;
   asio::io_context io_{1};

@@ -135,6 +135,7 @@ void Link::discard_deliveries() {
 
 // A queue without a leader neither delivers nor gives up the credit.
 bool Link::is_drained() {
+  if (is_paused()) demand_.changed = Clock::now();
   if (connection_->link().credit() > 0 && Clock::now() > demand_.changed + reply_timeout)
     time_out();
   return connection_->link().is_drained();

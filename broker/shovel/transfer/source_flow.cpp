@@ -85,7 +85,7 @@ void SourceFlow::update_consumer(bool is_refused) {
   if (!wants_more()) from_.discard_deliveries();
   if (is_deferred_ && request_.by_get) gets_ = arrived();
   if (flow_ != Flow::open) return;
-  const bool is_ending = !wants_more() || (status_.is_stopping && !request_.consumes_despite_stop);
+  const bool is_ending = !wants_more() || (status_.is_stopping && request_.rescue == nullptr);
   if (control_) {
     control_consumer(is_ending, is_refused);
   } else if (is_ending || is_drained()) {
@@ -93,6 +93,12 @@ void SourceFlow::update_consumer(bool is_refused) {
     status_.is_consuming = false;
   }
   if (request_.on_backlog && !is_ending) probe_backlog();
+}
+
+void SourceFlow::end_credit() {
+  if (!request_.limit) return;
+  limit_ = std::min(limit_, request_.by_get ? gets_ : acknowledged_ + prefetch_);
+  if (request_.source != nullptr) from_.cancel();
 }
 
 void SourceFlow::control_consumer(bool is_ending, bool is_refused) {
@@ -170,11 +176,11 @@ void SourceFlow::on_taken(std::uint64_t tag) {
   ++early_count_;
 }
 
-Outcome<> SourceFlow::acknowledge(bool is_destination_up) {
+Outcome<> SourceFlow::acknowledge(bool keeps_credit_exact) {
   if (early_count_ > 0)
     from_.acknowledge_through({.tag = early_tag_}, std::exchange(early_count_, 0));
   std::uint64_t count = window_.ackable();
-  const bool flows = flow_ != Flow::closed && is_destination_up;
+  const bool flows = flow_ != Flow::closed && keeps_credit_exact;
   // An acknowledgement grants credit. Grant none beyond the limit, because a delivery that races
   // with basic.cancel is requeued and counts as redelivered.
   if (flows && request_.until_drained && !request_.by_get && request_.source == nullptr)

@@ -33,13 +33,15 @@ class SourceFlow {
   void on_taken(std::uint64_t tag);
   // Call for a message that stays at the source; see TransferRequest::takes.
   void on_left() { ++left_; }
-  Outcome<> acknowledge(bool is_destination_up);
+  // Without `keeps_credit_exact`, it holds back no acknowledgement, as the transfer is failing.
+  Outcome<> acknowledge(bool keeps_credit_exact);
   // Otherwise these messages would be transferred twice. A stream position cannot record gaps.
   void acknowledge_out_of_order();
 
+  // Lowers the limit to the messages that the source may already have sent.
+  void end_credit();
   // Leaves all further messages at the source.
   void defer() { is_deferred_ = true; }
-  bool is_deferred() const { return is_deferred_; }
   bool wants_more() const { return !is_deferred_ && consumed() < limit_; }
   // The messages that have arrived must wait; see TransferRequest::may_be_auto_delete.
   bool holds_back() const { return guards_queue() && !request_.has_demand(); }
@@ -66,7 +68,8 @@ class SourceFlow {
   const TransferRequest& request_;
   Window& window_;
   TransferEnd& from_;
-  const std::uint64_t limit_, prefetch_;
+  std::uint64_t limit_;
+  const std::uint64_t prefetch_;
   Flow flow_ = Flow::open;
   DrainDetector drain_detector_;
   std::optional<ConsumerControl> control_;

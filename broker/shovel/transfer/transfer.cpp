@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/shovel/transfer/hand_back.h"
+
 namespace warren::shovel {
 
 namespace {
@@ -27,6 +29,13 @@ asio::awaitable<Outcome<TransferResult>> Transfer::run() {
     co_return std::unexpected(selected.error());
   if (const Outcome<> started = co_await source_.start(); !started)
     co_return std::unexpected(started.error());
+  const Outcome<TransferResult> result = co_await forward();
+  if (request_.rescue != nullptr && result != TransferResult::done)
+    co_await hand_back({request_, source_, window_, engine_.event(), is_taken_});
+  co_return result;
+}
+
+asio::awaitable<Outcome<TransferResult>> Transfer::forward() {
   for (;;) {
     if (const Outcome<> stepped = step(); !stepped) {
       status_.has_lost_source_while_stalled |= refusal_ || to().is_blocked();
@@ -58,12 +67,17 @@ Outcome<> Transfer::step() {
   if (Outcome<> processed = source_.process_replies(); !processed) return processed;
   const Allowance& allowance = *engine_.allowance();
   paused_ = allowance.is_paused();
+  if (request_.rescue != nullptr) {
+    if (!to().inbox().error.empty()) return fault("the destination: {}", to().inbox().error);
+    if (status_.is_stopping || (request_.has_enough && request_.has_enough())) source_.end_credit();
+  }
   if (!paused_) {
     if (to().inbox().error.empty()) publish();
     source_.update_consumer(refusal_.has_value());
   }
+  const bool keeps_credit_exact = to().inbox().error.empty() || request_.rescue != nullptr;
   if (!paused_ || allowance.may_finish())
-    if (Outcome<> saved = source_.acknowledge(to().inbox().error.empty()); !saved) return saved;
+    if (Outcome<> saved = source_.acknowledge(keeps_credit_exact); !saved) return saved;
   if (!paused_) source_.get();
   if (to().is_blocked_on_memory()) spool_bodies();
   status_.pending = window_.size() - window_.ackable();
@@ -89,15 +103,24 @@ bool Transfer::is_stuck() const {
 }
 
 bool Transfer::is_over() const {
+  if (is_deferred_ && request_.rescue != nullptr) return window_.unconfirmed() == 0;
   return source_.has_ended() && window_.unconfirmed() == 0 &&
-         (source_.is_deferred() ||
+         (is_deferred_ ||
           (window_.size() == 0 && (from_.inbox().messages.empty() || !source_.wants_more())));
 }
 
 TransferResult Transfer::finish() {
-  if (!source_.is_deferred()) return TransferResult::done;
-  if (!paused_) source_.acknowledge_out_of_order();
+  if (!is_deferred_) return TransferResult::done;
+  if (!paused_ && request_.rescue == nullptr) source_.acknowledge_out_of_order();
   return refusal_ ? TransferResult::refused : TransferResult::deferred;
+}
+
+void Transfer::defer() {
+  is_deferred_ = true;
+  if (request_.rescue != nullptr)
+    source_.end_credit();
+  else
+    source_.defer();
 }
 
 asio::awaitable<Outcome<>> Transfer::select_confirms() {
@@ -134,7 +157,7 @@ asio::awaitable<Outcome<>> Transfer::recover() {
   if (request_.reconnect && !status_.is_stopping) done = co_await request_.reconnect(done.error());
   if (done) done = co_await select_confirms();
   if (!done) {
-    if (!paused_) source_.acknowledge_out_of_order();
+    if (!paused_ && request_.rescue == nullptr) source_.acknowledge_out_of_order();
     co_return done;
   }
   window_.refuse_unconfirmed();
@@ -174,7 +197,7 @@ void Transfer::publish() {
   // New messages must not overtake the republished ones.
   if (refusal_ && window_.unconfirmed() > 0) return;
   if (std::exchange(refusal_, std::nullopt) && request_.on_full) request_.on_full(false);
-  if (source_.holds_back()) return;
+  if (is_deferred_ || source_.holds_back()) return;
   std::deque<Message>& waiting = from_.inbox().messages;
   is_collecting_ = is_collecting_ && source_.expects_more();
   // An early acknowledgement grants credit, so the prefetch does not bound the window.
@@ -188,10 +211,10 @@ void Transfer::publish() {
     is_taken_ = true;
     if (!select_destination(waiting.front()) || !can_publish()) return;
     if (request_.reconnect && !risk_.may_publish(waiting.front(), window_.unconfirmed())) return;
+    if (request_.address && !request_.address(waiting.front())) return defer();
     Message message = std::move(waiting.front());
     waiting.pop_front();
     is_taken_ = false;
-    if (request_.address && !request_.address(message)) return source_.defer();
     const std::uint64_t sequence = to().publish(message, request_.mandatory);
     source_.on_taken(message.tag);
     window_.add(std::move(message), sequence);
@@ -226,10 +249,9 @@ bool Transfer::can_publish() {
 void Transfer::republish() {
   if (!refusal_) refusal_.emplace(Refusal{.schedule = RetrySchedule()});
   const Clock::time_point now = Clock::now();
-  if (status_.is_stopping ||
-      (request_.retry_timeout && now > refusal_->since + *request_.retry_timeout))
-    source_.defer();
-  if (source_.is_deferred() || window_.unconfirmed() > 0 || !can_publish()) return;
+  if (status_.is_stopping || (request_.gives_up && request_.gives_up(now - refusal_->since)))
+    defer();
+  if (is_deferred_ || window_.unconfirmed() > 0 || !can_publish()) return;
   refusal_->schedule.set_may_duplicate(status_.retries_duplicate);
   const std::size_t due = refusal_->schedule.due(now, window_.refused());
   if (due == 0) return request_.on_full ? request_.on_full(true) : void();

@@ -25,12 +25,14 @@ class Transfer {
     RetrySchedule schedule;
   };
 
+  asio::awaitable<Outcome<TransferResult>> forward();
   TransferEnd& to();
   Outcome<> step();
   Clock::time_point next_wakeup() const;
   bool is_stuck() const;
   bool is_over() const;
   TransferResult finish();
+  void defer();
 
   asio::awaitable<Outcome<>> select_confirms();
   void process_confirms();
@@ -54,7 +56,7 @@ class Transfer {
   RefusalRisk risk_;
   std::weak_ptr<SpoolFile> spool_;
   TransferEnd* second_ = nullptr;
-  bool paused_ = false, uses_second_ = false;
+  bool paused_ = false, uses_second_ = false, is_deferred_ = false;
   bool is_collecting_;     // see TransferRequest::waits_for_all
   bool is_taken_ = false;  // take() has accepted the first waiting message
 };

@@ -72,6 +72,14 @@ void Window::refuse_unconfirmed() {
   refused_ += std::exchange(unconfirmed_, 0);
 }
 
+void Window::give_up_refused(const std::function<void(const Message&)>& visit) {
+  for (Entry& entry : entries_)
+    if (entry.state == State::refused) {
+      bytes_ -= entry.message.body.size();
+      visit(std::exchange(entry.message, {.tag = entry.message.tag}));
+    }
+}
+
 void Window::for_each_body(const std::function<void(Body&)>& visit) {
   for (Entry& entry : entries_)
     visit(entry.message.body);

@@ -27,6 +27,8 @@ class Window {
   void republish(const std::function<std::optional<std::uint64_t>(const Message&)>& publish);
   // Call when the channel is lost: marks every unconfirmed message as refused.
   void refuse_unconfirmed();
+  // Visits the refused messages in order, and frees all but their tags.
+  void give_up_refused(const std::function<void(const Message&)>& visit);
   void for_each_body(const std::function<void(Body&)>& visit);
   // Removes the first `count` messages and returns the last of them. REQUIRES: 0 < count <=
   // ackable().

@@ -185,7 +185,7 @@ def test_a_later_run_does_not_wait_for_a_full_queue(places: Places) -> None:
     assert "5 messages did not move" in said and (old.count("q"), new.count("q")) == (5, 5)
 
 
-def test_a_full_queue_dead_letters_what_it_refuses_once(places: Places) -> None:
+def test_a_full_queue_gets_nothing_that_it_would_dead_letter(places: Places) -> None:
     old, new = places
     fill(old, "dead", 0)
     arguments = {"x-max-length": 5, "x-overflow": "reject-publish-dlx",
@@ -194,21 +194,20 @@ def test_a_full_queue_dead_letters_what_it_refuses_once(places: Places) -> None:
     move(old, new)
     fill(old, "q", 5, arguments)
     assert "is full at the destination" in move(old, new, 65)
-    wait_until(lambda: new.count("dead") >= 5, what="dead letters")
-    assert (old.count("q"), new.count("q"), new.count("dead")) == (5, 5, 5)
+    assert (old.count("q"), new.count("q"), new.count("dead")) == (5, 5, 0)
 
 
 def test_what_is_taken_behind_a_refused_message_leaves_the_source(places: Places) -> None:
     old, new = places
     fill(old, "q", 0, {"x-queue-type": "classic", "x-max-length-bytes": 100,
                        "x-overflow": "reject-publish"})
-    for bodies, status in (([bytes(90)], 0), ([bytes(50), b"m"], 65)):
+    for bodies, status in (([bytes(90)], 0), ([bytes(15), b"m", b"m", b"m"], 65)):
         with old.channel() as channel:
             channel.confirm_delivery()
             for body in bodies:
                 channel.basic_publish("", "q", body)
         move(old, new, status)
-    assert (old.count("q"), new.count("q")) == (1, 2)
+    assert (old.count("q"), new.count("q")) == (3, 2)
 
 
 def test_a_deleted_user_does_not_come_back_with_another_vhost(places: Places) -> None:

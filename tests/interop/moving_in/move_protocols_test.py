@@ -321,6 +321,21 @@ def test_mqtt_sessions_keep_their_messages_and_follow_the_next_connect(places: P
     assert "x-expires" not in new.api.get(path % "back")["arguments"]
 
 
+def test_refused_messages_of_qos_0_are_saved(places: Places, tmp_path: pathlib.Path) -> None:
+    old, new, _ = places
+    with device(old, "sleeper") as peer:
+        peer.subscribe("loose", qos=0)
+    with device(old) as publisher:
+        for number in range(30):
+            publisher.publish("loose", b"%d" % number)
+    limit = f"vhost-limits/{new.vhost}/max-stored-bytes"
+    new.make().api.do("PUT", limit, {"value": 500})
+    assert "messages are saved" in move(old, new, "--force", "--save-to", str(tmp_path), status=65)
+    new.api.do("DELETE", limit)
+    move(old, new, "--save-to", str(tmp_path))
+    assert [int(one.payload) for one in received(new, "sleeper", 5, 30)] == list(range(30))
+
+
 def test_a_delayed_will_is_published_only_if_its_device_stays_away(places: Places) -> None:
     old, new, _ = places
 

@@ -145,9 +145,8 @@ def test_full_queues_hold_up_no_other(places: Places) -> None:
         mover.says(TURN)
         for queue in full:
             fill(old, queue, 2, limits)
+        mover.says(f"'{full[-1]}' in vhost '{old.vhost}' is full")
         for total in (1, 2):
-            # A round that counted only the first message leaves the second one at the source.
-            wait_until(lambda: max(map(old.count, full)) < 2, what="the move to take a message")
             fill(old, "other", 1)
             wait_until(lambda total=total: old.count("other") == 0 and new.api.ask(
                 "GET", f"queues/{new.vhost}/other").body.get("messages") == total, what="the other")

@@ -84,21 +84,35 @@ TEST(Limits, AnArgumentThatMakesAQueueDropCountsBeforeItsPolicyIsListed) {
             "overflow");
 }
 
+bool dead_letters_refused(const Limits& limits, const json::value& row) {
+  return limits.capacity_of(row).value_or(Capacity()).dead_letters_refused;
+}
+
+TEST(Limits, TheSameRetentionShortensOnlyAStreamOfRabbitmq) {
+  const json::value stream = queue(none, {{"x-queue-type", "stream"}, {"x-max-age", "1h"}});
+  EXPECT_TRUE(Limits({}, {}).may_shorten(stream, stream, Broker::rabbitmq));
+  EXPECT_FALSE(Limits({}, {}).may_shorten(stream, stream, Broker::warren));
+  EXPECT_TRUE(Limits(only(policy("p", "q", {{"max-age", "1m"}})), {})
+                  .may_shorten(stream, stream, Broker::warren));
+}
+
 TEST(Limits, OnlyAQueueThatCanBeFullDeadLettersWhatItRefuses) {
   const Limits limits({}, {});
   const json::object dead_lettering{{"x-queue-type", "quorum"},
                                     {"x-dead-letter-exchange", ""},
                                     {"x-overflow", "reject-publish-dlx"}};
-  EXPECT_TRUE(limits.dead_letters_refused(queue(short_one, dead_lettering)));
-  EXPECT_FALSE(limits.dead_letters_refused(queue(none, dead_lettering)));
-  EXPECT_FALSE(limits.dead_letters_refused(
-      queue({{"max-length", 5}, {"overflow", "reject-publish"}}, dead_lettering)));
+  EXPECT_TRUE(dead_letters_refused(limits, queue(short_one, dead_lettering)));
+  EXPECT_FALSE(dead_letters_refused(limits, queue(none, dead_lettering)));
+  EXPECT_FALSE(dead_letters_refused(
+      limits, queue({{"max-length", 5}, {"overflow", "reject-publish"}}, dead_lettering)));
   EXPECT_FALSE(Limits(only(policy(filling_policy, ".*", {})), {})
-                   .dead_letters_refused(queue(short_one, dead_lettering)));
+                   .capacity_of(queue(short_one, dead_lettering)));
+  EXPECT_TRUE(Limits(only(policy(filling_policy, "^other$", {})), {})
+                  .capacity_of(queue(short_one, dead_lettering)));
   json::object ruled{{"max-length", 5}, {"overflow", "reject-publish-dlx"}};
-  EXPECT_FALSE(limits.dead_letters_refused(queue(ruled)));
+  EXPECT_FALSE(dead_letters_refused(limits, queue(ruled)));
   ruled["dead-letter-exchange"] = "dead";
-  EXPECT_TRUE(limits.dead_letters_refused(queue(ruled)));
+  EXPECT_TRUE(dead_letters_refused(limits, queue(ruled)));
 }
 
 TEST(Limits, APolicyForAnotherTypeHoldsNothingBack) {

@@ -242,9 +242,7 @@ TEST(ReadPlanner, AMessageAtItsLastDeliveryIsNotRequeued) {
 TEST(ReadPlanner, AMessageThatDisappearsLendsItsViewToNoOther) {
   for (const bool is_quorum : {false, true})
     for (int stolen_at = 0; stolen_at < 4; ++stolen_at) {
-      ReadPlanner::Options options = planner_options(is_quorum, 20);
-      options.has_other_consumers = true;
-      ModelQueue queue(options, stored_messages("bbbbbbbbbb"));
+      ModelQueue queue(planner_options(is_quorum, 20), stored_messages("bbbbbbbbbb"));
       std::vector<int> expected = numbers_below(10);
       queue.before_pass = [&, passes = 0](const ReadPlanner::Pass&) mutable {
         if (passes++ != stolen_at) return;

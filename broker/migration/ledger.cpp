@@ -1,0 +1,56 @@
+#include "broker/migration/ledger.h"
+
+#include <algorithm>
+
+namespace warren::migration {
+
+namespace {
+
+std::string result_of(const LedgerRow& row) {
+  if (row.gone() > 0)
+    return fmt::format("{} {}", row.gone(),
+                       row.has_other_exits ? "consumed or expired at the source" : "MISSING");
+  if (!row.adds_up()) return "incomplete";
+  if (const std::uint64_t count = row.at_last_delivery + row.from_auto_delete; count > 0)
+    return fmt::format("moved, {} read only once", count);
+  return row.is_stream ? "copied" : "moved";
+}
+
+}  // namespace
+
+void LedgerRow::on_taken_from_source(std::uint64_t messages) {
+  if (at_source) *at_source -= std::min(*at_source, messages);
+}
+
+void LedgerRow::on_deleted_at_source() {
+  at_source = 0;
+  is_verified = has_other_exits = true;
+}
+
+std::uint64_t LedgerRow::gone() const {
+  return is_verified ? received - std::min(received, confirmed + saved) : 0;
+}
+
+std::vector<std::string> table_of(const Ledger& ledger) {
+  constexpr std::size_t max_name_width = 40;
+  if (ledger.empty()) return {};
+  std::size_t vhost_width = 5, queue_width = 5;
+  for (const auto& [name, row] : ledger) {
+    vhost_width = std::clamp(name.first.size(), vhost_width, max_name_width);
+    queue_width = std::clamp(name.second.size(), queue_width, max_name_width);
+  }
+  std::vector<std::string> lines;
+  const auto add = [&](const QueueName& name, const auto&... cells) {
+    lines.push_back(fmt::format("{:<{}}  {:<{}}  {:>9}  {:>9}  {:>5}  {:>9}  {}", name.first,
+                                vhost_width, name.second, queue_width, cells...));
+  };
+  add({"vhost", "queue"}, "received", "confirmed", "saved", "at source", "result");
+  for (const auto& [name, row] : ledger) {
+    const std::string count = row.at_source ? fmt::to_string(*row.at_source) : "unknown";
+    add(name, std::max(row.received, row.confirmed + row.saved), row.confirmed, row.saved,
+        row.is_stream ? "all" : count, result_of(row));
+  }
+  return lines;
+}
+
+}  // namespace warren::migration

@@ -1,0 +1,98 @@
+#include "broker/migration/phases/summary.h"
+
+#include <algorithm>
+#include <string>
+
+#include "broker/migration/streams/warren_source.h"
+#include "broker/migration/transfer/transfer_state.h"
+
+namespace warren::migration {
+
+namespace {
+
+void report_degraded(Components& parts, const std::string& text) {
+  if (parts.plan.allows_degraded)
+    parts.warn_once(text);
+  else
+    parts.report_omission(text + ". --allow-degraded accepts this");
+}
+
+void check_retention(Components& parts, const Queue& stream, const LedgerRow& row) {
+  const auto there = measure_at_warren(parts.plan.destination, stream);
+  if (!there || !*there)
+    return parts.report_omission(name_of(stream) + " cannot be measured at the destination");
+  const std::uint64_t kept = (*there)->end - (*there)->first;
+  if ((*there)->first > 0 && kept < std::max(row.confirmed, row.at_source.value_or(0)))
+    report_degraded(parts,
+                    fmt::format("{}: its retention at the destination has removed the records "
+                                "before offset {}",
+                                name_of(stream), (*there)->first));
+}
+
+void report_row(Components& parts, const Queue& queue, const LedgerRow& row) {
+  constexpr std::string_view consequence =
+      "could be read over only one protocol, so they may lack properties of their publisher's";
+  if (row.at_last_delivery > 0)
+    report_degraded(parts, fmt::format("{}: {} messages had reached the delivery limit, and {}",
+                                       name_of(queue), row.at_last_delivery, consequence));
+  if (row.from_auto_delete > 0)
+    report_degraded(parts, fmt::format("{}: {} messages of this auto-delete queue {}",
+                                       name_of(queue), row.from_auto_delete, consequence));
+  if (row.gone() > 0 && !row.has_other_exits)
+    parts.report_omission(fmt::format(
+        "{}: {} messages were requeued at the source, and did not come again. Unless a client has "
+        "taken them, look for them at its dead-letter exchange",
+        name_of(queue), row.gone()));
+}
+
+void report_routes(const Components& parts) {
+  if (const std::uint64_t count = parts.transfer.progress().rerouted; count > 0)
+    parts.plan.warn(
+        fmt::format("{} messages now show the exchange '{}'; their original exchange is in the "
+                    "header x-original-exchange",
+                    count, migration_name));
+  if (const std::uint64_t count = parts.transfer.progress().renamed; count > 0)
+    parts.plan.warn(
+        fmt::format("{} messages show the default exchange and their queue's name as the routing "
+                    "key, because their headers fill a whole frame",
+                    count));
+}
+
+}  // namespace
+
+Outcome<Completion> summarize(Components& parts, const Outcome<>& done) {
+  const Plan& plan = parts.plan;
+  const bool has_finished = done && !parts.transfer.is_stopped();
+  bool adds_up = true;
+  for (const auto& [name, row] : parts.ledger) {
+    const Queue queue{.vhost = name.first, .name = name.second};
+    report_row(parts, queue, row);
+    if (has_finished && parts.preflight.shortened_streams.contains(name))
+      check_retention(parts, queue, row);
+    adds_up &= row.adds_up();
+  }
+  report_routes(parts);
+  std::ranges::for_each(table_of(parts.ledger), plan.inform);
+  const std::uint64_t saved = parts.saved.count();
+  if (saved > 0) {
+    if (!done) plan.warn(done.error());
+    parts.report_omission(
+        fmt::format("{} messages are saved in {}, because the source could not safely take them "
+                    "back. Keep that "
+                    "folder, and run the command again on this machine: it sends them first",
+                    saved, plan.save_to.path));
+  }
+  for (const std::string& vhost : parts.definition_sync.vhosts())
+    parts.markers.update(vhost);
+  if (!has_finished && saved > 0) return Completion::partial;
+  if (!done) return std::unexpected(done.error());
+  if (!has_finished) return Completion::stopped;
+  if (!adds_up && !parts.has_omissions())
+    parts.report_omission("the table has incomplete queues: run the command again");
+  plan.inform(fmt::format(
+      "Done: {} messages have moved{}.", parts.transfer.progress().moved,
+      parts.has_omissions() ? ", but the migration is incomplete: see the warnings" : ""));
+  return parts.has_omissions() ? Completion::partial : Completion::all;
+}
+
+}  // namespace warren::migration

@@ -1,0 +1,362 @@
+#include "broker/migration/plan/preflight.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/io_context.hpp>
+#include <charconv>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <thread>
+#include <utility>
+
+#include "broker/migration/definition_sync.h"
+#include "broker/migration/loss_check.h"
+#include "broker/migration/saved/saved_markers.h"
+#include "broker/migration/transfer/transfer_state.h"
+
+namespace warren::migration {
+
+namespace {
+
+constexpr std::uint64_t stored_overhead_bytes = 64;  // docs/production/storage-limits.md
+constexpr std::uint64_t usual_replicas = 3;
+// RabbitMQ lists the sizes of its queues this much later.
+constexpr std::chrono::seconds statistics_lag{6};
+
+asio::awaitable<Outcome<>> log_in_and_out(Uri uri) {
+  shovel::Channel channel(std::make_shared<shovel::AsyncEvent>(co_await asio::this_coro::executor),
+                          nullptr, migration_name);
+  if (const Outcome<> opened = co_await channel.open(std::move(uri)); !opened)
+    co_return fault("the source, {}", opened.error());
+  co_await channel.disconnect();
+  co_return Outcome<>();
+}
+
+Outcome<> check_source_login(Uri uri, const std::string& vhost) {
+  uri.vhost = vhost;
+  asio::io_context io(1);
+  Outcome<> result;
+  asio::co_spawn(io, log_in_and_out(std::move(uri)), [&](const std::exception_ptr&, Outcome<> one) {
+    result = std::move(one);
+    io.stop();
+  });
+  io.run();
+  return result;
+}
+
+json::array in_vhost(const json::array& entries, const std::string& vhost) {
+  json::array some;
+  for (const json::value& entry : entries)
+    if (text_at(entry, "vhost") == vhost) some.push_back(entry);
+  return some;
+}
+
+json::value vhost_limits_in(const json::value& definitions, const std::string& vhost) {
+  for (const json::value& parameter : items_of(member(definitions, "parameters")))
+    if (text_at(parameter, "component") == "vhost-limits" && text_at(parameter, "vhost") == vhost)
+      return member(parameter, "value");
+  return nullptr;
+}
+
+class PreflightCheck {
+ public:
+  PreflightCheck(const Plan& plan, const BrokerInventory& source,
+                 const BrokerInventory& destination)
+      : plan_(plan),
+        source_(source),
+        destination_(destination),
+        moving_(movable(source.definitions, plan.from.vhost)),
+        existing_(by_name(member(destination.definitions, "queues"))),
+        checkpoint_(plan.destination, source.cluster, destination.definitions) {
+    for (const json::value& vhost : items_of(member(moving_, "vhosts")))
+      vhosts_.push_back(text_at(vhost, "name"));
+  }
+
+  Outcome<Preflight> run(SavedMessages& saved) {
+    if (vhosts_.empty())
+      return fault("the source has no vhost '{}'", plan_.from.vhost.value_or("/"));
+    read_destination_limits();
+    for (const std::string& vhost : vhosts_) {
+      Outcome<> done = saved.load(vhost);
+      if (done) done = check_vhost(vhost);
+      if (!done) return std::unexpected(done.error());
+    }
+    check_disks();
+    check_saved(saved);
+    describe_effects();
+    return std::move(result_);
+  }
+
+ private:
+  bool reads_twice() const {
+    return source_.is_rabbitmq_4() && plan_.reading == Reading::all_protocols;
+  }
+
+  void read_destination_limits() {
+    if (destination_.is_rabbitmq()) return;
+    const std::string size = text_at(
+        plan_.destination.get("warren/node/settings").value_or(nullptr), "max_message_size");
+    std::from_chars(size.data(), size.data() + size.size(), result_.max_message_bytes);
+    storage_limits_ = items_of(plan_.destination.get("warren/storage-limits").value_or(nullptr));
+    const auto depends_on_size = [this](const std::string& vhost) {
+      return !checkpoint_.is_cut_over(vhost) && !in_vhost(storage_limits_, vhost).empty();
+    };
+    if (source_.is_rabbitmq() && !plan_.is_forced && std::ranges::any_of(vhosts_, depends_on_size))
+      std::this_thread::sleep_for(statistics_lag);
+  }
+
+  Outcome<> check_vhost(const std::string& vhost) {
+    const json::value source_limits = vhost_limits_in(moving_, vhost);
+    // An interrupted handover may have left this limit, and the migration then restores it.
+    if (count_at(source_limits, "max-connections") != 0u)
+      if (auto allowed = check_source_login(plan_.from, vhost); !allowed) return allowed;
+    const Outcome<json::value> rows = list_queues(plan_.source, vhost);
+    if (!rows) return without_value(rows);
+    const Outcome<json::value> counted = plan_.source.get(fmt::format(
+        "queues/{}?columns=vhost,name,messages,message_bytes,consumers", escaped(vhost)));
+    if (!counted) return without_value(counted);
+    auto counts = by_name(*counted);
+    const Limits limits(in_vhost(policies_of(destination_.definitions), vhost),
+                        policies_of(moving_),
+                        destination_.is_rabbitmq() ? Broker::rabbitmq : Broker::warren);
+    std::uint64_t queues = 0, new_queues = 0, unmeasured = 0, messages = 0, bytes = 0;
+    for (const auto& [name, row] : by_name(*rows)) {
+      const Queue queue = Queue::of(row);
+      if (queue.exclusive || queue.name.starts_with("amq.")) continue;
+      check_limits(queue, row, limits);
+      check_reading(queue, counts[name]);
+      ++queues;
+      new_queues += !existing_.contains(name);
+      if (queue.stream && existing_.contains(name)) continue;  // an earlier run may have copied it
+      const auto size = count_at(counts[name], "message_bytes");
+      const std::uint64_t count = count_at(counts[name], "messages").value_or(0);
+      unmeasured += !size;
+      messages += count;
+      bytes += size.value_or(0) + (queue.stream ? 0 : count * stored_overhead_bytes);
+    }
+    result_.contents.push_back(fmt::format(
+        "Vhost '{}': {} queues and streams with about {} messages, {} bytes.{}", vhost, queues,
+        messages, bytes,
+        unmeasured == 0 ? ""
+                        : fmt::format(" The source lists no size for {} of them.", unmeasured)));
+    check_storage(vhost, bytes);
+    if (source_limits.is_null()) check_queue_count(vhost, new_queues);
+    return {};
+  }
+
+  // An import does not change an existing queue, and a new one gets the source's arguments.
+  void check_limits(const Queue& queue, const json::value& row, const Limits& limits) {
+    const auto existing = existing_.find({queue.vhost, queue.name});
+    json::value there = existing == existing_.end() ? row : existing->second;
+    if (there.is_object()) there.get_object().erase("effective_policy_definition");
+    if (const std::string_view why = limits.stricter_by(there, row); !why.empty()) {
+      result_.problems.push_back(
+          fmt::format("The {} may be stricter in its {} at the destination. Its messages then stay "
+                      "at the source.",
+                      name_of(queue), why));
+    } else if (!queue.is_compacted &&
+               limits.may_shorten(there, row,
+                                  source_.is_rabbitmq() ? Broker::rabbitmq : Broker::warren)) {
+      result_.shortened_streams.emplace(queue.vhost, queue.name);
+      add_degradation(fmt::format(
+          "The retention of stream '{}' in vhost '{}' may remove records at the destination that "
+          "the source still has. A policy there can raise max-age and max-length-bytes.",
+          queue.name, queue.vhost));
+    }
+  }
+
+  void check_reading(const Queue& queue, const json::value& counts) {
+    has_streams_ |= queue.stream;
+    if (queue.stream) return;
+    const std::uint64_t messages = count_at(counts, "messages").value_or(0);
+    if (queue.delivery_limit && (queue.quorum || !source_.is_rabbitmq()))
+      delivery_limits_.emplace(*queue.delivery_limit, name_of(queue));
+    waiting_queues_ += count_at(counts, "consumers") > 0u &&
+                       (queue.needs_consumers() || (reads_twice() && !queue.auto_delete));
+    if (messages == 0) return;
+    const std::uint64_t bytes = count_at(counts, "message_bytes").value_or(0);
+    if (bytes / messages > result_.max_message_bytes)
+      result_.problems.push_back(
+          fmt::format("The {} has messages above the destination's max_message_size of {} bytes.",
+                      name_of(queue), result_.max_message_bytes));
+    may_have_large_messages_ |= bytes > result_.max_message_bytes;
+    if (reads_twice() && queue.quorum &&
+        queue.delivery_limit.value_or(UINT64_MAX) < least_limit_for_two_reads)
+      result_.problems.push_back(fmt::format(
+          "The delivery limit of {} allows only one read. Its messages move only with --read-as.",
+          name_of(queue)));
+    if (source_.is_rabbitmq_4() && plan_.reading != Reading::amqp091 && queue.auto_delete)
+      add_degradation(fmt::format(
+          "The auto-delete {} is read only over AMQP 0-9-1, which hides the subject, the types and "
+          "some annotations of AMQP 1.0 messages.",
+          name_of(queue)));
+  }
+
+  void add_degradation(const std::string& text) {
+    if (plan_.allows_degraded)
+      result_.notes.push_back(text);
+    else
+      result_.problems.push_back(text + " --allow-degraded accepts this.");
+  }
+
+  // After the cutover, consumers at the destination make room.
+  void check_storage(const std::string& vhost, std::uint64_t bytes) {
+    const bool must_fit = !checkpoint_.is_cut_over(vhost);
+    total_bytes_ += must_fit ? bytes : 0;
+    for (const json::value& row : in_vhost(storage_limits_, vhost)) {
+      const std::uint64_t limit = count_at(row, "max_stored_bytes").value_or(UINT64_MAX);
+      const std::uint64_t free = limit - std::min(limit, count_at(row, "stored_bytes").value_or(0));
+      if (bytes <= free) continue;
+      result_.lacks_space |= must_fit;
+      result_.problems.push_back(fmt::format(
+          "Vhost '{}' needs {} bytes, but its max-stored-bytes at the destination leaves {}.",
+          vhost, bytes, free));
+    }
+  }
+
+  void check_queue_count(const std::string& vhost, std::uint64_t added) {
+    const auto limit = count_at(vhost_limits_in(destination_.definitions, vhost), "max-queues");
+    if (!limit || added == 0) return;
+    const std::uint64_t needed =
+        added + in_vhost(items_of(member(destination_.definitions, "queues")), vhost).size();
+    if (needed > *limit)
+      result_.problems.push_back(
+          fmt::format("Vhost '{}' needs {} queues, but its max-queues at the destination is {}.",
+                      vhost, needed, *limit));
+  }
+
+  void check_disks() {
+    const json::array nodes = items_of(plan_.destination.get("nodes").value_or(nullptr));
+    for (const json::value& node : nodes) {
+      const std::string name = text_at(node, "name");
+      const std::uint64_t needed =
+          total_bytes_ * std::min<std::uint64_t>(usual_replicas, nodes.size()) / nodes.size();
+      const auto free = count_at(node, "disk_free"), reserve = count_at(node, "disk_free_limit");
+      if (flag_at(node, "mem_alarm") || flag_at(node, "disk_free_alarm")) {
+        result_.problems.push_back(fmt::format(
+            "The destination's node {} has a memory or disk alarm, so no message moves.", name));
+      } else if (reserve && free > reserve && needed > *free - *reserve) {
+        result_.lacks_space = true;
+        result_.problems.push_back(fmt::format(
+            "The destination's node {} needs about {} bytes of disk, but has {} above its "
+            "disk_free_limit.",
+            name, needed, *free - *reserve));
+      }
+    }
+  }
+
+  void check_saved(const SavedMessages& saved) {
+    if (saved.count() > 0)
+      result_.contents.push_back(fmt::format("First, {} messages that are saved in {}.",
+                                             saved.count(), plan_.save_to.path));
+    const SavedMarkers markers(plan_, source_, destination_, saved);
+    for (const std::string& vhost : vhosts_)
+      for (const std::string& text : markers.missing(vhost))
+        result_.problems.push_back(fmt::format("Messages are missing here, as {}.", text));
+    if (!plan_.save_to.is_writable && !delivery_limits_.empty())
+      result_.problems.push_back(
+          fmt::format("No message can be saved in {}. Name a writable folder with --save-to.",
+                      plan_.save_to.path));
+  }
+
+  void describe_effects() {
+    std::vector<std::string>& changes = result_.source_changes;
+    changes.emplace_back("Messages leave their queues once they are confirmed. Streams stay.");
+    result_.kill_risks.push_back(
+        fmt::format("Up to {} messages of each queue arrive twice.", plan_.window));
+    if (reads_twice())
+      changes.emplace_back(
+          "Each message is requeued between two reads, which counts as a delivery.");
+    if (!delivery_limits_.empty()) describe_delivery_limits();
+    if (source_.is_rabbitmq() && plan_.mqtt.port != 0 && plan_.reading == Reading::all_protocols) {
+      changes.emplace_back("The command connects as each offline MQTT 5 client that has messages.");
+      result_.kill_risks.emplace_back("MQTT 5 messages of QoS 0 that are in transit are lost.");
+    }
+    if (!Checkpoint(plan_.source, destination_.cluster, source_.definitions).cut_over().empty())
+      changes.emplace_back(
+          "The parameters 'warren-move from ...' of the opposite migration are reset.");
+    if (waiting_queues_ > 0)
+      result_.notes.push_back(fmt::format(
+          "{} queues move only when their consumers have left the source.", waiting_queues_));
+    if (may_have_large_messages_)
+      result_.notes.push_back(fmt::format(
+          "A message above the destination's max_message_size of {} bytes would stop its queue.",
+          result_.max_message_bytes));
+    if (plan_.is_dry_run) add_warnings_of_the_run();
+  }
+
+  void describe_delivery_limits() {
+    constexpr std::uint64_t low_limit = 10;
+    constexpr std::size_t max_named = 20;
+    result_.source_changes.push_back(fmt::format(
+        "An unconfirmed message near its delivery limit is taken and saved in {}. If the "
+        "destination has failed, a global parameter records that.",
+        plan_.save_to.path));
+    std::vector<std::string> lowest;
+    for (const auto& [limit, name] : delivery_limits_)
+      if (limit <= low_limit && lowest.size() < max_named)
+        lowest.push_back(fmt::format("{} in {}", limit, name));
+    result_.kill_risks.push_back(fmt::format(
+        "Messages in transit use up {} of their delivery limit, and the source dead-letters or "
+        "drops "
+        "those that exceed it.{}",
+        reads_twice() ? "two deliveries" : "one delivery",
+        lowest.empty() ? "" : fmt::format(" The limit is {}.", fmt::join(lowest, ", "))));
+    if (reads_twice())
+      result_.notes.emplace_back(
+          "A message that is at its delivery limit is read once, and may lose properties of AMQP "
+          "1.0 or nested headers.");
+  }
+
+  // A real run gives these warnings itself.
+  void add_warnings_of_the_run() {
+    std::ranges::for_each(exchange_warnings(moving_), plan_.warn);
+    std::ranges::for_each(topic_warnings(moving_, destination_), plan_.warn);
+    if (has_streams_ && destination_.is_rabbitmq())
+      result_.notes.emplace_back("The records of streams get new offsets and times.");
+    else if (has_streams_ && source_.is_rabbitmq() && plan_.stream_port == 0 &&
+             source_.stream_ports(plan_.source, plan_.from.tls.has_value()).empty())
+      result_.notes.emplace_back(
+          "Without the source's stream protocol, the records of streams get the time of the copy.");
+  }
+
+  const Plan& plan_;
+  const BrokerInventory& source_;
+  const BrokerInventory& destination_;
+  const json::value moving_;
+  const std::map<QueueName, json::value> existing_;  // at the destination
+  const Checkpoint checkpoint_;
+  std::vector<std::string> vhosts_;
+  json::array storage_limits_;
+  std::multimap<std::uint64_t, std::string> delivery_limits_;  // with the names of their queues
+  std::uint64_t total_bytes_ = 0, waiting_queues_ = 0;
+  bool has_streams_ = false, may_have_large_messages_ = false;
+  Preflight result_;
+};
+
+}  // namespace
+
+Outcome<Preflight> Preflight::of(const Plan& plan, const BrokerInventory& source,
+                                 const BrokerInventory& destination, SavedMessages& saved) {
+  return PreflightCheck(plan, source, destination).run(saved);
+}
+
+std::vector<std::string> Preflight::lines() const {
+  std::vector<std::string> all;
+  const auto add = [&](const char* title, const std::vector<std::string>& sentences) {
+    if (!sentences.empty()) all.emplace_back(title);
+    for (const std::string& sentence : sentences)
+      all.push_back("  - " + sentence);
+  };
+  add("Plan: copy the definitions, and move", contents);
+  add("Changes to the source:", source_changes);
+  add("Risks if the command is killed or loses the source:", kill_risks);
+  add("Notes:", notes);
+  add("Problems:", problems);
+  return all;
+}
+
+}  // namespace warren::migration

@@ -1,0 +1,109 @@
+#include "broker/migration/transfer/delivery_guard.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <thread>
+#include <utility>
+
+#include "broker/amqp_codec/table.h"
+#include "broker/migration/amqp10/message_views.h"
+
+namespace warren::migration {
+
+namespace {
+
+constexpr std::size_t saved_file_bytes = 16u << 20;
+
+}  // namespace
+
+std::uint64_t requeues_left(const Message& message, const Queue& queue) {
+  if (!queue.delivery_limit) return UINT64_MAX;
+  if (!message.redelivered) return *queue.delivery_limit;
+  const amqp::FieldTable headers =
+      amqp::headers_of(amqp::scan_properties(message.properties).value());
+  const auto count =
+      std::max(headers.as_integer("x-delivery-count"), headers.as_integer("x-acquired-count"));
+  // Only a quorum queue shows its count, and only if that fits into the frame.
+  if (!queue.quorum || !count) return 0;
+  return *queue.delivery_limit -
+         std::min(*queue.delivery_limit, static_cast<std::uint64_t>(*count));
+}
+
+asio::awaitable<Outcome<TransferResult>> DeliveryGuard::transfer(TransferEngine& engine,
+                                                                 TransferRequest request) {
+  const std::uint64_t settled = row_.confirmed + row_.saved;
+  const std::uint64_t credit = std::min(
+      {request.limit.value_or(0), std::uint64_t{request.window}, row_.at_source.value_or(0)});
+  arrived_ = 0;
+  has_endangered_ = false;
+  takes_ = std::exchange(request.takes, [this](Message& message) { return take(message); });
+  request.rescue = this;
+  // The source would drop an endangered message at its consumer timeout, so none is held for long.
+  request.gives_up = [this, usual = request.gives_up](shovel::Clock::duration refused_for) {
+    return (has_endangered_ && refused_for > brief_refusal) || usual(refused_for);
+  };
+  const Outcome<TransferResult> result = co_await engine.transfer(std::move(request));
+  // A source that fails also counts a delivery of the messages that have not arrived.
+  if (!result && result.error().starts_with("the source: ")) arrived_ = std::max(arrived_, credit);
+  row_.received = std::max(row_.received, settled + arrived_);
+  co_return result;
+}
+
+// RabbitMQ does not keep a message that it has sent at QoS 0.
+bool DeliveryGuard::is_last_copy(const Message& message) const {
+  return requeues_left(message, task_.queue) == 0 ||
+         (state_.is_read_over_mqtt(task_.queue) &&
+          !amqp::scan_properties(message.properties)->persistent());
+}
+
+// With one requeue left, a later run would find the message at its limit, and could read it only
+// once.
+bool DeliveryGuard::take(Message& message) {
+  const Queue& queue = task_.queue;
+  ++arrived_;
+  row_.has_other_exits |= amqp::scan_properties(message.properties)->expiration.has_value();
+  const bool is_endangered =
+      is_last_copy(message) || (state_.is_read_twice(queue) && requeues_left(message, queue) == 1);
+  if (takes_ && !takes_(message)) return false;
+  if (state_.has_links() && queue.auto_delete && !is_published_over_amqp091(message))
+    ++row_.from_auto_delete;
+  if (is_endangered) message.original = std::make_shared<const Message>(saved_form(message));
+  has_endangered_ |= is_endangered;
+  return true;
+}
+
+// A source that has failed has requeued all messages that it could.
+void DeliveryGuard::examine(Message& message, bool has_source_failed) {
+  if (has_source_failed && !is_last_copy(message))
+    ++arrived_;
+  else
+    take(message);
+}
+
+bool DeliveryGuard::save(const Message& message) {
+  if (!message.original) return false;
+  const Message& copy = unsynced_.emplace_back(saved_form(*message.original));
+  unsynced_bytes_ += copy.body.size() + copy.properties.size() + copy.native.size();
+  if (unsynced_bytes_ >= saved_file_bytes) sync();
+  return true;
+}
+
+void DeliveryGuard::sync() {
+  if (unsynced_.empty()) return;
+  const Queue& queue = task_.queue;
+  for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+    const Outcome<> written = state_.saved.append({queue.vhost, queue.name}, unsynced_);
+    if (written) break;
+    state_.options.warn(fmt::format(
+        "{} messages of {} cannot be saved: {}. Fix that now. The command keeps trying, and they "
+        "may be lost if you end it",
+        unsynced_.size(), name_of(queue), written.error()));
+  }
+  row_.saved += unsynced_.size();
+  row_.on_taken_from_source(unsynced_.size());
+  unsynced_.clear();
+  unsynced_bytes_ = 0;
+}
+
+}  // namespace warren::migration

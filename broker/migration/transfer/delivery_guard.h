@@ -1,0 +1,44 @@
+// DeliveryGuard: sees every message that a task receives from a queue. It counts the message in the
+// ledger, and saves it if the transfer ends early and a requeue would endanger it. One thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "broker/migration/transfer/transfer_state.h"
+
+namespace warren::migration {
+
+// At least how often the source can still requeue the message without dropping it.
+std::uint64_t requeues_left(const Message& message, const Queue& queue);
+
+class DeliveryGuard final : private shovel::Rescue {
+ public:
+  // Both arguments must outlive this.
+  DeliveryGuard(TransferState& state, const Task& task)
+      : state_(state), task_(task), row_(state.row_of(task.queue)) {}
+
+  // Like TransferEngine::transfer().
+  asio::awaitable<Outcome<TransferResult>> transfer(TransferEngine& engine,
+                                                    TransferRequest request);
+
+ private:
+  void examine(Message& message, bool has_source_failed) override;
+  bool save(const Message& message) override;
+  void sync() override;
+  bool take(Message& message);
+  bool is_last_copy(const Message& message) const;
+
+  TransferState& state_;
+  const Task& task_;
+  LedgerRow& row_;
+  std::function<bool(Message&)> takes_;  // the request's own
+  std::uint64_t arrived_ = 0;            // in the current transfer
+  bool has_endangered_ = false;          // the same
+  std::vector<Message> unsynced_;
+  std::size_t unsynced_bytes_ = 0;
+};
+
+}  // namespace warren::migration

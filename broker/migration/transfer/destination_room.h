@@ -1,0 +1,40 @@
+// DestinationRoom: tells whether the destination would accept messages, before they are taken from
+// the source. If a broker does not answer, it assumes that there is room, and the transfer finds
+// out. Calls block.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "broker/migration/addressing.h"
+#include "broker/migration/api.h"
+
+namespace warren::migration {
+
+class DestinationRoom {
+ public:
+  // Both APIs must outlive this.
+  DestinationRoom(const Api& source, const Api& destination)
+      : source_(source), destination_(destination) {}
+
+  // These two keep their answer for a second, or until on_refusal().
+  bool has_alarm();
+  bool is_storage_full(const std::string& vhost);
+  void on_refusal() { answers_.clear(); }
+
+  // About how many more messages fit into a queue that has `ready` ones at the destination.
+  // REQUIRES: the queue has a capacity.
+  std::uint64_t free_places(const Queue& queue, std::uint64_t ready) const;
+
+ private:
+  const json::value& ask(const std::string& path);
+
+  const Api& source_;
+  const Api& destination_;
+  std::map<std::string, json::value> answers_;  // by path
+  std::chrono::steady_clock::time_point valid_until_;
+};
+
+}  // namespace warren::migration

@@ -1,0 +1,24 @@
+#include "broker/migration/ledger.h"
+
+#include <gtest/gtest.h>
+
+namespace warren::migration {
+namespace {
+
+TEST(Ledger, AQueueIsIncompleteUntilItIsVerifiedAndHasNothingSaved) {
+  EXPECT_FALSE((LedgerRow{.received = 5, .confirmed = 5}.adds_up()));
+  EXPECT_FALSE(
+      (LedgerRow{.received = 5, .confirmed = 4, .saved = 1, .is_verified = true}.adds_up()));
+  EXPECT_TRUE((LedgerRow{.received = 5, .confirmed = 5, .is_verified = true}.adds_up()));
+}
+
+TEST(Ledger, AnEmptySourceDoesNotAccountForUnconfirmedMessages) {
+  LedgerRow row{.received = 500, .confirmed = 94, .at_source = 0, .is_verified = true};
+  EXPECT_FALSE(row.adds_up());
+  EXPECT_TRUE(table_of({{{"/", "q"}, row}}).back().ends_with("406 MISSING"));
+  row.has_other_exits = true;
+  EXPECT_TRUE(row.adds_up());
+}
+
+}  // namespace
+}  // namespace warren::migration
