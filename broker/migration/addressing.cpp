@@ -112,13 +112,17 @@ Queue Queue::of(const json::value& row) {
           has(own, "x-message-ttl") || has(own, "x-max-length") || has(own, "x-max-length-bytes"),
       .ttl_ms = least(count_at(own, "x-message-ttl"), count_at(policy, "message-ttl")),
       .expires = has(own, "x-expires") || has(policy, "expires"),
-      .has_max_length = has(own, "x-max-length") || has(own, "x-max-length-bytes") ||
-                        has(policy, "max-length") || has(policy, "max-length-bytes"),
       .quorum = text_at(row, "type") == "quorum",
       .single_active_consumer = flag_at(own, "x-single-active-consumer"),
       .in_minority = online.is_array() &&
                      2 * items_of(online).size() <= items_of(member(row, "members")).size()};
   if (!queue.stream) queue.delivery_limit = delivery_limit_of(own, policy, queue.quorum);
+  const std::string overflow = has(policy, "overflow") && (queue.quorum || !has(own, "x-overflow"))
+                                   ? text_at(policy, "overflow")
+                                   : text_at(own, "x-overflow");
+  queue.drops_when_full = overflow != "reject-publish" &&
+                          (has(own, "x-max-length") || has(own, "x-max-length-bytes") ||
+                           has(policy, "max-length") || has(policy, "max-length-bytes"));
   queue.max_priority = static_cast<std::uint8_t>(count_at(own, "x-max-priority").value_or(0));
   queue.expires_ms = count_at(own, "x-expires");
   if (queue.name.starts_with(will_queue_prefix) && has(own, "x-dead-letter-routing-key")) {

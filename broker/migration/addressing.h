@@ -43,7 +43,7 @@ struct Queue {
   bool dead_letters = false;
   bool own_limits = false;  // has a TTL or length argument, which no policy can override
   std::optional<std::uint64_t> ttl_ms;
-  bool expires = false, has_max_length = false;
+  bool expires = false, drops_when_full = false;
   std::optional<Capacity> capacity;  // at the destination
   bool quorum = false, single_active_consumer = false;
   bool in_minority = false;  // at most half of its replicas are listed as online
@@ -56,7 +56,7 @@ struct Queue {
   std::shared_ptr<const MqttSession> session;  // at a RabbitMQ
 
   // The queue removes messages that no consumer takes.
-  bool needs_consumers() const { return ttl_ms || expires || has_max_length; }
+  bool needs_consumers() const { return ttl_ms || expires || drops_when_full; }
   static Queue of(const json::value& row);  // a row of GET /api/queues
 };
 

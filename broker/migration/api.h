@@ -2,6 +2,7 @@
 // supplies the transport. Calls block.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <string>
 #include <vector>
@@ -13,6 +14,7 @@ namespace warren::migration {
 struct Api {
   struct Request {
     std::string method, path, body;
+    std::chrono::seconds timeout{600};  // exporting many queues is slow
   };
   struct Response {
     unsigned status = 0;

@@ -76,6 +76,14 @@ DefinitionFilter::Filtered DefinitionFilter::filter(const json::object& source,
   std::set<std::string> needed;  // users of the vhosts that are not live yet
   for (const json::value& permission : source.at("permissions").get_array())
     if (!live.contains(text_at(permission, "vhost"))) needed.insert(text_at(permission, "user"));
+  // A queue that is declared again, for example after it has expired, needs its bindings.
+  const auto binds_missing_queue =
+      [queues = identities_in(destination, "queues")](const json::value& entry) {
+        const json::object queue{{"vhost", member(entry, "vhost")},
+                                 {"name", member(entry, "destination")}};
+        return text_at(entry, "destination_type") == "queue" &&
+               !queues.contains(identity_of("queues", queue));
+      };
   Filtered out;
   std::map<std::string, json::value> now;
   for (const auto& [kind, entries] : source) {
@@ -100,7 +108,7 @@ DefinitionFilter::Filtered DefinitionFilter::filter(const json::object& source,
       } else if (there.contains(identity) || (seen_.empty() && is_ignored_by_import(entry))) {
         continue;
       } else if (!seen_.empty() || kind == "queues" || kind == "exchanges" ||
-                 kind == "warren_topics") {
+                 kind == "warren_topics" || binds_missing_queue(entry)) {
         late.push_back(entry);
       } else {
         // A resumed run cannot tell an addition at the source from a deletion at the destination.

@@ -28,7 +28,8 @@ void ExpiryHold::on_listed(const std::string& vhost, const std::vector<Queue>& q
   auto known = std::exchange(queues_[vhost], {});
   for (const Queue& queue : queues)
     if (queue.expires && !queue.stream && !queue.will_key)
-      queues_[vhost][queue.name] = {queue.dead_letters, known[queue.name].has_consumers};
+      queues_[vhost][queue.name] = {queue.dead_letters && queue.ttl_ms,
+                                    known[queue.name].has_consumers};
 }
 
 void ExpiryHold::on_counted(const Queue& queue, bool has_consumers) {
@@ -36,15 +37,20 @@ void ExpiryHold::on_counted(const Queue& queue, bool has_consumers) {
     found->second.has_consumers = has_consumers;
 }
 
-// The policy also suspends TTLs. A queue with a dead-letter exchange and no consumers usually
-// delays messages, which must continue.
+// The policy also suspends TTLs. A queue with a TTL, a dead-letter exchange and no consumers
+// usually delays messages, which must continue.
 Outcome<> ExpiryHold::apply(const std::string& vhost) {
   std::set<std::string> held;
   for (const auto& [name, queue] : queues_[vhost])
-    if (queue.has_consumers || !queue.dead_letters) held.insert(name);
+    if (queue.has_consumers || !queue.is_delay_queue) held.insert(name);
   const std::string pattern = held.empty() ? "" : pattern_for(held);
   if (const auto last = patterns_.find(vhost); last != patterns_.end() && last->second == pattern)
     return {};
+  if (!held.empty())
+    warn_(fmt::format(
+        "so that no queue in vhost '{}' expires before its clients have switched, TTLs and length "
+        "limits stay suspended for those that the operator policy '{}' matches",
+        vhost, filling_policy));
   const std::string path = fmt::format("operator-policies/{}/{}", escaped(vhost), filling_policy);
   const Outcome<> applied = held.empty() ? destination_.remove(path)
                                          : destination_.put(path, filling_policy_for(pattern));

@@ -23,12 +23,21 @@ void LedgerRow::on_taken_from_source(std::uint64_t messages) {
 }
 
 void LedgerRow::on_deleted_at_source() {
+  if (may_expire) waiting = std::max(waiting, at_source.value_or(0));
   at_source = 0;
   is_verified = has_other_exits = true;
 }
 
-std::uint64_t LedgerRow::gone() const {
-  return is_verified ? received - std::min(received, confirmed + saved) : 0;
+void LedgerRow::on_transfer(std::uint64_t settled, std::uint64_t arrived,
+                            std::uint64_t redelivered) {
+  requeued -= std::min(requeued, redelivered);
+  requeued += arrived - std::min(arrived, confirmed + saved - settled);
+  received = std::max(received, confirmed + saved + requeued);
+  has_other_exits &= outstanding() > 0;
+}
+
+std::uint64_t LedgerRow::outstanding() const {
+  return received - std::min(received, confirmed + saved);
 }
 
 std::vector<std::string> table_of(const Ledger& ledger) {

@@ -248,6 +248,13 @@ class Migration {
   }
 
   Outcome<> cut_over_clients() {
+    std::uint64_t waiting = 0;
+    for (const auto& [name, row] : parts_.ledger)
+      waiting += row.is_verified ? 0 : row.waiting;
+    if (waiting > 0)
+      parts_.plan.inform(fmt::format(
+          "{} messages move only when their consumers have left the source, so switch those first.",
+          waiting));
     parts_.plan.inform(
         has_caught_up_ && !parts_.has_omissions()
             ? "The destination has caught up. Point the clients at the destination now."
@@ -333,8 +340,8 @@ Outcome<Completion> plan_and_run(Plan& plan, const BrokerInventory& source,
   }
   if (preflight->lacks_space && !plan.is_forced) {
     plan.warn(
-        "nothing was changed, because the destination lacks space. Make room, or add --force to "
-        "move as much as fits");
+        "nothing was changed, because the messages may not find space. Solve the problems above, "
+        "or add --force to move as much as fits");
     return Completion::partial;
   }
   if (!plan.report({})) return Completion::stopped;

@@ -129,6 +129,15 @@ void Channel::acknowledge(std::uint64_t tag) {
   send(amqp::BasicAck{tag, false});
 }
 
+// When a channel closes, RabbitMQ loses the acknowledgements beyond the 32 that a quorum queue may
+// have in progress. Those of a transaction count as one.
+void Channel::acknowledge_all(const std::vector<std::uint64_t>& tags) {
+  if (has_native_frames() || tags.empty()) return TransferEnd::acknowledge_all(tags);
+  send(amqp::TxSelect{});
+  TransferEnd::acknowledge_all(tags);
+  send(amqp::TxCommit{});
+}
+
 asio::awaitable<Outcome<>> Channel::select_confirms() {
   const auto selected = co_await call<amqp::ConfirmSelectOk>(amqp::ConfirmSelect{});
   co_return without_value(selected);

@@ -42,6 +42,7 @@ class Channel final : public TransferEnd, private ChannelCarrier::Member {
   bool cancel() override;
   void acknowledge_through(const Message& last, std::uint64_t count) override;
   void acknowledge(std::uint64_t tag) override;
+  void acknowledge_all(const std::vector<std::uint64_t>& tags) override;
   bool resume() override;
   bool is_paused() override;
   void discard_deliveries() override;

@@ -77,6 +77,11 @@ class TransferEnd {
   virtual void acknowledge_through(const Message& last, std::uint64_t count) = 0;
   // Acknowledges one message at the end of a transfer.
   virtual void acknowledge(std::uint64_t tag) = 0;
+  // The same for many. Until reopen(), only this function may acknowledge further messages.
+  virtual void acknowledge_all(const std::vector<std::uint64_t>& tags) {
+    for (const std::uint64_t tag : tags)
+      acknowledge(tag);
+  }
   // Reading pauses when a delivery does not fit the allowance. Returns whether it has continued.
   virtual bool resume() { return connection().resume(); }
   virtual bool is_paused() { return connection().is_paused(); }

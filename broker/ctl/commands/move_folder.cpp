@@ -1,5 +1,7 @@
 #include "broker/ctl/commands/move_folder.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -39,6 +41,9 @@ backup::Checked<> write_with_checksum(const backup::Path& file, std::string_view
   for (const backup::Path& part : file.parent_path())
     if (directory /= part; !path_exists(directory))
       if (auto made = backup::make_directory(directory); !made) return made;
+  const auto lock = backup::File::open(directory / "lock", O_RDWR | O_CREAT);
+  if (!lock) return std::unexpected(lock.error());
+  if (auto locked = lock->lock(LOCK_EX); !locked) return locked;
   return backup::write_whole(file, std::string(bytes) + backup::checksum_of(bytes));
 }
 

@@ -8,7 +8,9 @@
 #include <cstdio>
 #include <ctime>
 #include <fstream>
+#include <future>
 #include <ranges>
+#include <thread>
 
 #include "broker/amqp_client/uri.h"
 #include "broker/base/printable.h"
@@ -25,11 +27,10 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using shovel::Outcome;
 
-constexpr std::chrono::minutes request_timeout{10};  // exporting many queues is slow
 constexpr std::uint16_t http_above_amqp = 10000;
 constexpr std::int64_t usual_grace_s = 6;  // client libraries reconnect after 5 s by default
 
-constexpr std::chrono::seconds request_timeout_after_signal{15};
+constexpr std::chrono::seconds request_timeout_after_signal{10};
 constexpr std::time_t orderly_stop_s = 30;
 
 std::atomic<std::time_t> interrupted_at = 0;
@@ -58,6 +59,23 @@ void print_if_possible(std::FILE* out, const std::string& text) {
   std::fflush(out);
 }
 
+// A frozen broker must not keep a signal from stopping the migration.
+Outcome<Reply> ask_interruptibly(const Target& target, Call call, std::chrono::seconds timeout) {
+  std::packaged_task request(
+      [target, call = std::move(call), timeout] { return ask(target, call, timeout); });
+  auto reply = request.get_future();
+  std::thread thread(std::move(request));
+  while (interrupted_at == 0 &&
+         reply.wait_for(std::chrono::seconds(1)) != std::future_status::ready) {
+  }
+  if (reply.wait_for(request_timeout_after_signal) != std::future_status::ready) {
+    thread.detach();
+    return shovel::fault("{}: {}", target.text(), too_late);
+  }
+  thread.join();
+  return reply.get();
+}
+
 // `prefix` is the part of the path before /api/, and may be empty.
 migration::Api api_at(const std::string& whose, const Target& place,
                       const std::string& prefix = "") {
@@ -69,8 +87,8 @@ migration::Api api_at(const std::string& whose, const Target& place,
         Target target = place;
         target.user = account.user;
         target.password = account.password;
-        auto reply = ask(target, {request.method, prefix + request.path, request.body},
-                         interrupted_at == 0 ? request_timeout : request_timeout_after_signal);
+        auto reply = ask_interruptibly(
+            target, {request.method, prefix + request.path, request.body}, request.timeout);
         if (!reply) return std::unexpected(reply.error());
         return migration::Api::Response{reply->status, std::move(reply->body),
                                         std::move(reply->warnings), std::move(reply->bytes)};

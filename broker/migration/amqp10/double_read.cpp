@@ -61,6 +61,7 @@ boost::asio::awaitable<Outcome<shovel::TransferResult>> transfer_in_both_views(
       const auto consumers = co_await await_requeue(engine, request.queue);
       if (!consumers) co_return std::unexpected(consumers.error());
       has_consumers = *consumers > 0;
+      if (has_consumers) job.guard.on_other_consumer();
     }
   }
   if (job.planner.is_stuck() && !has_consumers) co_return std::unexpected(last_failure);

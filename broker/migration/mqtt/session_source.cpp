@@ -87,6 +87,15 @@ void SessionSource::for_each_body(const std::function<void(shovel::Body&)>& visi
     visit(message.body);
 }
 
+bool SessionSource::cancel() {
+  unacknowledged_.clear();
+  if (phase_ == Phase::reading) {
+    phase_ = Phase::leaving;
+    leave_by_ = shovel::Clock::now() + longest_leave;
+  }
+  return false;
+}
+
 void SessionSource::acknowledge_through(const Message& last, std::uint64_t) {
   while (!unacknowledged_.empty() && unacknowledged_.front().tag <= last.tag)
     acknowledge(unacknowledged_.front().tag);

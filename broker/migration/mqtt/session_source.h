@@ -29,7 +29,8 @@ class SessionSource final : public shovel::TransferEnd {
   boost::asio::awaitable<Outcome<>> reopen() override;
   void for_each_body(const std::function<void(shovel::Body&)>& visit) override;
   boost::asio::awaitable<Outcome<>> subscribe(shovel::Subscription) override { return reopen(); }
-  bool cancel() override { return false; }
+  // Leaves without waiting for further acknowledgements.
+  bool cancel() override;
   void acknowledge_through(const Message& last, std::uint64_t count) override;
   void acknowledge(std::uint64_t tag) override;
   void discard_deliveries() override;

@@ -42,7 +42,7 @@ class Components {
   SavedMessages& saved;
   SavedMarkers markers{plan, source, destination, saved};
   DestinationRoom room{plan.source, plan.destination};
-  ExpiryHold expiry{plan.destination};
+  ExpiryHold expiry{plan.destination, [this](const std::string& text) { warn_once(text); }};
   Checkpoint checkpoint;
   Checkpoint reverse_checkpoint;  // of an earlier migration in the other direction
   DefinitionSync definition_sync;

@@ -22,7 +22,7 @@ void check_retention(Components& parts, const Queue& stream, const LedgerRow& ro
   if (!there || !*there)
     return parts.report_omission(name_of(stream) + " cannot be measured at the destination");
   const std::uint64_t kept = (*there)->end - (*there)->first;
-  if ((*there)->first > 0 && kept < std::max(row.confirmed, row.at_source.value_or(0)))
+  if ((*there)->first > 0 && kept < (row.at_source > 0u ? *row.at_source : row.confirmed))
     report_degraded(parts,
                     fmt::format("{}: its retention at the destination has removed the records "
                                 "before offset {}",
@@ -31,13 +31,18 @@ void check_retention(Components& parts, const Queue& stream, const LedgerRow& ro
 
 void report_row(Components& parts, const Queue& queue, const LedgerRow& row) {
   constexpr std::string_view consequence =
-      "could be read over only one protocol, so they may lack properties of their publisher's";
+      "could be read over only one protocol, so they lack some properties if they were published "
+      "over the other";
   if (row.at_last_delivery > 0)
     report_degraded(parts, fmt::format("{}: {} messages had reached the delivery limit, and {}",
                                        name_of(queue), row.at_last_delivery, consequence));
   if (row.from_auto_delete > 0)
     report_degraded(parts, fmt::format("{}: {} messages of this auto-delete queue {}",
                                        name_of(queue), row.from_auto_delete, consequence));
+  if (row.is_verified && row.waiting > 0)
+    parts.report_omission(
+        fmt::format("{} was deleted or has expired at the source, where it last had {} messages",
+                    name_of(queue), row.waiting));
   if (row.gone() > 0 && !row.has_other_exits)
     parts.report_omission(fmt::format(
         "{}: {} messages were requeued at the source, and did not come again. Unless a client has "

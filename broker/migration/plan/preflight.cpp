@@ -95,6 +95,10 @@ class PreflightCheck {
     return source_.is_rabbitmq_4() && plan_.reading == Reading::all_protocols;
   }
 
+  bool reads_sessions() const {
+    return source_.is_rabbitmq() && plan_.mqtt.port != 0 && plan_.reading == Reading::all_protocols;
+  }
+
   void read_destination_limits() {
     if (destination_.is_rabbitmq()) return;
     const std::string size = text_at(
@@ -174,8 +178,8 @@ class PreflightCheck {
     const std::uint64_t messages = count_at(counts, "messages").value_or(0);
     if (queue.delivery_limit && (queue.quorum || !source_.is_rabbitmq()))
       delivery_limits_.emplace(*queue.delivery_limit, name_of(queue));
-    waiting_queues_ += count_at(counts, "consumers") > 0u &&
-                       (queue.needs_consumers() || (reads_twice() && !queue.auto_delete));
+    waiting_queues_ += count_at(counts, "consumers") > 0u && !queue.auto_delete &&
+                       (queue.needs_consumers() || reads_twice());
     if (messages == 0) return;
     const std::uint64_t bytes = count_at(counts, "message_bytes").value_or(0);
     if (bytes / messages > result_.max_message_bytes)
@@ -256,10 +260,11 @@ class PreflightCheck {
     for (const std::string& vhost : vhosts_)
       for (const std::string& text : markers.missing(vhost))
         result_.problems.push_back(fmt::format("Messages are missing here, as {}.", text));
-    if (!plan_.save_to.is_writable && !delivery_limits_.empty())
-      result_.problems.push_back(
-          fmt::format("No message can be saved in {}. Name a writable folder with --save-to.",
-                      plan_.save_to.path));
+    if (plan_.save_to.is_writable || (delivery_limits_.empty() && !reads_sessions())) return;
+    result_.lacks_space = true;
+    result_.problems.push_back(
+        fmt::format("No message can be saved in {}. Name a writable folder with --save-to.",
+                    plan_.save_to.path));
   }
 
   void describe_effects() {
@@ -271,7 +276,7 @@ class PreflightCheck {
       changes.emplace_back(
           "Each message is requeued between two reads, which counts as a delivery.");
     if (!delivery_limits_.empty()) describe_delivery_limits();
-    if (source_.is_rabbitmq() && plan_.mqtt.port != 0 && plan_.reading == Reading::all_protocols) {
+    if (reads_sessions()) {
       changes.emplace_back("The command connects as each offline MQTT 5 client that has messages.");
       result_.kill_risks.emplace_back("MQTT 5 messages of QoS 0 that are in transit are lost.");
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/crc.hpp>
 #include <charconv>
+#include <random>
 #include <utility>
 
 #include "broker/base/codec.h"
@@ -122,8 +123,9 @@ bool SavedMessages::has_sent_all(const std::string& vhost) const {
 }
 
 Outcome<> SavedMessages::append(const QueueName& queue, const std::vector<Message>& messages) {
-  const std::string name =
-      fmt::format("{}/{:012}{}", directory_of(queue.first), last_number_ + 1, saved_file_suffix);
+  // Another run may use the same number.
+  const std::string name = fmt::format("{}/{:012}-{:08x}{}", directory_of(queue.first),
+                                       last_number_ + 1, std::random_device()(), saved_file_suffix);
   if (auto written = folder_.write(name, encode_saved_file(queue, messages)); !written)
     return written;
   ++last_number_;

@@ -14,6 +14,8 @@ namespace warren::migration {
 namespace {
 
 constexpr std::size_t saved_file_bytes = 16u << 20;
+// Below the 30 s after which RabbitMQ closes a connection that is not read.
+constexpr std::chrono::seconds longest_stall{20};
 
 }  // namespace
 
@@ -35,19 +37,45 @@ asio::awaitable<Outcome<TransferResult>> DeliveryGuard::transfer(TransferEngine&
   const std::uint64_t settled = row_.confirmed + row_.saved;
   const std::uint64_t credit = std::min(
       {request.limit.value_or(0), std::uint64_t{request.window}, row_.at_source.value_or(0)});
-  arrived_ = 0;
+  arrived_ = redelivered_ = 0;
+  progress_at_ = shovel::Clock::now();
   has_endangered_ = false;
   takes_ = std::exchange(request.takes, [this](Message& message) { return take(message); });
   request.rescue = this;
-  // The source would drop an endangered message at its consumer timeout, so none is held for long.
-  request.gives_up = [this, usual = request.gives_up](shovel::Clock::duration refused_for) {
-    return (has_endangered_ && refused_for > brief_refusal) || usual(refused_for);
+  shovel::TransferEnd& source = request.source != nullptr ? *request.source : engine.source_end();
+  request.gives_up = [&, usual = request.gives_up](shovel::Clock::duration refused_for) {
+    return (refused_for > brief_refusal && !may_hold(source)) || usual(refused_for);
+  };
+  request.has_enough = [&, usual = request.has_enough] {
+    end_if_stalled(engine, source);
+    return usual();
   };
   const Outcome<TransferResult> result = co_await engine.transfer(std::move(request));
   // A source that fails also counts a delivery of the messages that have not arrived.
-  if (!result && result.error().starts_with("the source: ")) arrived_ = std::max(arrived_, credit);
-  row_.received = std::max(row_.received, settled + arrived_);
+  if (!result && result.error().starts_with("the source: "))
+    row_.received = std::max(row_.received, settled + credit);
+  // A session's message may come again in the row of its other queue.
+  const Queue& queue = task_.queue;
+  row_.has_other_exits |=
+      task_.consumers > 0 || queue.ttl_ms || queue.drops_when_full || queue.session;
+  row_.on_transfer(settled, arrived_, redelivered_);
   co_return result;
+}
+
+// The source ends a consumer that holds messages for long, or that does not read them.
+bool DeliveryGuard::may_hold(shovel::TransferEnd& source) const {
+  if (!task_.queue.delivery_limit && !state_.is_read_over_mqtt(task_.queue)) return true;
+  return !has_endangered_ && !source.is_paused() &&
+         std::ranges::none_of(source.inbox().messages,
+                              [this](const Message& message) { return is_last_copy(message); });
+}
+
+// A destination that is frozen or has an alarm neither confirms nor refuses.
+void DeliveryGuard::end_if_stalled(TransferEngine& engine, shovel::TransferEnd& source) {
+  const shovel::Clock::time_point now = shovel::Clock::now();
+  const std::uint64_t progress = arrived_ - engine.pending();
+  if (std::exchange(progress_, progress) != progress || engine.pending() == 0) progress_at_ = now;
+  if (now > progress_at_ + longest_stall && !may_hold(source)) engine.close_destination(stalled);
 }
 
 // RabbitMQ does not keep a message that it has sent at QoS 0.
@@ -62,6 +90,7 @@ bool DeliveryGuard::is_last_copy(const Message& message) const {
 bool DeliveryGuard::take(Message& message) {
   const Queue& queue = task_.queue;
   ++arrived_;
+  redelivered_ += message.redelivered;
   row_.has_other_exits |= amqp::scan_properties(message.properties)->expiration.has_value();
   const bool is_endangered =
       is_last_copy(message) || (state_.is_read_twice(queue) && requeues_left(message, queue) == 1);
@@ -75,10 +104,9 @@ bool DeliveryGuard::take(Message& message) {
 
 // A source that has failed has requeued all messages that it could.
 void DeliveryGuard::examine(Message& message, bool has_source_failed) {
-  if (has_source_failed && !is_last_copy(message))
-    ++arrived_;
-  else
-    take(message);
+  if (!has_source_failed || is_last_copy(message)) return void(take(message));
+  ++arrived_;
+  redelivered_ += message.redelivered;
 }
 
 bool DeliveryGuard::save(const Message& message) {

@@ -23,20 +23,28 @@ class DeliveryGuard final : private shovel::Rescue {
   // Like TransferEngine::transfer().
   asio::awaitable<Outcome<TransferResult>> transfer(TransferEngine& engine,
                                                     TransferRequest request);
+  void on_other_consumer() { row_.has_other_exits |= row_.outstanding() > 0; }
+
+  // The error of a transfer that was ended in order to save its messages.
+  static constexpr const char* stalled = "it has stopped confirming messages";
 
  private:
   void examine(Message& message, bool has_source_failed) override;
   bool save(const Message& message) override;
   void sync() override;
   bool take(Message& message);
+  bool may_hold(shovel::TransferEnd& source) const;
+  void end_if_stalled(TransferEngine& engine, shovel::TransferEnd& source);
   bool is_last_copy(const Message& message) const;
 
   TransferState& state_;
   const Task& task_;
   LedgerRow& row_;
-  std::function<bool(Message&)> takes_;  // the request's own
-  std::uint64_t arrived_ = 0;            // in the current transfer
-  bool has_endangered_ = false;          // the same
+  std::function<bool(Message&)> takes_;          // the request's own
+  std::uint64_t arrived_ = 0, redelivered_ = 0;  // in the current transfer
+  bool has_endangered_ = false;                  // the same
+  std::uint64_t progress_ = 0;
+  shovel::Clock::time_point progress_at_;
   std::vector<Message> unsynced_;
   std::size_t unsynced_bytes_ = 0;
 };

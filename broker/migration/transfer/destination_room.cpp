@@ -7,6 +7,12 @@ namespace warren::migration {
 
 namespace {
 
+// The other queues' transfers wait meanwhile. Returns null after an error.
+json::value get_quickly(const Api& api, const std::string& path) {
+  constexpr std::chrono::seconds timeout{4};
+  return api.send(api.account, {"GET", "/api/" + path, "", timeout}).value_or(Api::Response()).body;
+}
+
 std::optional<std::uint64_t> average_ready_bytes(const json::value& queue) {
   const std::uint64_t messages = count_at(queue, "messages_ready").value_or(0);
   if (messages == 0) return std::nullopt;
@@ -16,13 +22,13 @@ std::optional<std::uint64_t> average_ready_bytes(const json::value& queue) {
 }  // namespace
 
 const json::value& DestinationRoom::ask(const std::string& path) {
-  if (const auto now = std::chrono::steady_clock::now(); now > valid_until_) {
-    answers_.clear();
-    valid_until_ = now + std::chrono::seconds(1);
+  using Clock = std::chrono::steady_clock;
+  Answer& answer = answers_[path];
+  if (const Clock::time_point start = Clock::now(); start > answer.valid_until) {
+    answer.body = get_quickly(destination_, path);
+    answer.valid_until = Clock::now() + std::chrono::seconds(1) + 2 * (Clock::now() - start);
   }
-  const auto [answer, is_new] = answers_.try_emplace(path);
-  if (is_new) answer->second = destination_.request("GET", path).value_or(Api::Response()).body;
-  return answer->second;
+  return answer.body;
 }
 
 bool DestinationRoom::has_alarm() {
@@ -43,9 +49,9 @@ std::uint64_t DestinationRoom::free_places(const Queue& queue, std::uint64_t rea
   std::uint64_t places = capacity.messages - std::min(capacity.messages, ready);
   if (places > 0 && capacity.bytes != UINT64_MAX) {
     const std::string path = fmt::format("queues/{}/{}", escaped(queue.vhost), escaped(queue.name));
-    const json::value there = destination_.get(path).value_or(nullptr);
+    const json::value there = get_quickly(destination_, path);
     const std::uint64_t used = count_at(there, "message_bytes_ready").value_or(0);
-    const std::uint64_t size = average_ready_bytes(source_.get(path).value_or(nullptr))
+    const std::uint64_t size = average_ready_bytes(get_quickly(source_, path))
                                    .value_or(average_ready_bytes(there).value_or(1));
     places = std::min(places, (capacity.bytes - std::min(capacity.bytes, used)) / size);
   }

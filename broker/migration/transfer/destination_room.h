@@ -19,7 +19,7 @@ class DestinationRoom {
   DestinationRoom(const Api& source, const Api& destination)
       : source_(source), destination_(destination) {}
 
-  // These two keep their answer for a second, or until on_refusal().
+  // These two keep their answer for a second, or longer if it was slow, or until on_refusal().
   bool has_alarm();
   bool is_storage_full(const std::string& vhost);
   void on_refusal() { answers_.clear(); }
@@ -29,12 +29,16 @@ class DestinationRoom {
   std::uint64_t free_places(const Queue& queue, std::uint64_t ready) const;
 
  private:
+  struct Answer {
+    json::value body;
+    std::chrono::steady_clock::time_point valid_until;
+  };
+
   const json::value& ask(const std::string& path);
 
   const Api& source_;
   const Api& destination_;
-  std::map<std::string, json::value> answers_;  // by path
-  std::chrono::steady_clock::time_point valid_until_;
+  std::map<std::string, Answer> answers_;  // by path
 };
 
 }  // namespace warren::migration

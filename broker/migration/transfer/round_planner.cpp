@@ -56,13 +56,16 @@ void RoundPlanner::plan_task(const Queue& queue, const QueueStatus& status, Veri
                   verify, status.messages};
   LedgerRow& row = state_.row_of(queue);
   row.at_source = status.messages > 0 ? status.messages : queue.listed_messages.value_or(0);
-  row.has_other_exits |= status.consumers > 0 || queue.ttl_ms || queue.has_max_length;
+  row.waiting = 0;
+  row.may_expire = queue.expires && !queue.auto_delete && !queue.session && !queue.will_key;
+  row.has_other_exits |= status.consumers > 0 && row.outstanding() > 0;
   // A discrepancy or a failure in this round revokes it.
   row.is_verified = verify == Verify::nothing_left && (queue.stream || task.is_probe());
   state_.result.has_consumers[queue.name] = status.consumers > 0;
   if (!task.is_probe() && (!may_read(queue) || waits_for_consumers(task))) return;
   state_.progress.waiting += task.messages;
-  if (!task.is_probe()) return tasks_.push_back(task);
+  // A queue could expire at the source while the others are read.
+  if (!task.is_probe()) return queue.expires ? tasks_.push_front(task) : tasks_.push_back(task);
   if (verify == Verify::no) return;
   if (verify == Verify::nothing_left && !queue.listed_messages)
     return state_.add_discrepancy(
@@ -85,6 +88,7 @@ void RoundPlanner::plan_task(const Queue& queue, const QueueStatus& status, Veri
 bool RoundPlanner::waits_for_consumers(const Task& task) {
   const std::string_view reason = state_.reason_to_wait(task.queue);
   if (task.consumers == 0 || (reason.empty() && !task.queue.session)) return false;
+  if (!task.queue.session) state_.row_of(task.queue).waiting = task.messages;
   if (task.verify == Verify::nothing_left)
     state_.add_left_behind(task.queue, task.messages, {"it has consumers at the source"});
   else if (!task.queue.session)

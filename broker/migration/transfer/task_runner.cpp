@@ -15,6 +15,8 @@ namespace {
 // A stream's length includes entries that are not messages, so it never proves that more will come.
 constexpr int max_empty_stream_reads = 10;
 constexpr std::int32_t lowest_priority = -1'000'000;
+// After the cutover, one queue's backlog must not delay the next round for long.
+constexpr std::uint64_t max_forwarded_per_round = 20'000;
 
 bool is_connected(TransferEngine& engine) {
   return engine.source().is_connected() && engine.destination().is_connected();
@@ -61,7 +63,8 @@ asio::awaitable<Outcome<>> TaskRunner::run_task(Worker& worker, const Task& task
                       "messages that it refused");
   if (result == TransferResult::deferred && !state.obstacle.empty())
     state_.skip_queue(queue, state.obstacle);
-  if (result || state.lost_while_full || result.error().contains("in exclusive use"))
+  if (result || state.lost_while_full || result.error().contains("in exclusive use") ||
+      result.error().ends_with(DeliveryGuard::stalled))
     co_return Outcome<>();
   co_return co_await handle_error(worker, task, result.error());
 }
@@ -126,6 +129,8 @@ asio::awaitable<Outcome<TransferResult>> TaskRunner::transfer(Worker& worker, co
   const Queue& queue = task.queue;
   TransferRequest request = request_for(worker, task, routes);
   request.limit = std::min(*request.limit, room);
+  if (state_.after_cutover && task.verify == Verify::no)
+    request.limit = std::min(*request.limit, max_forwarded_per_round);
   if (task.is_saved) co_return co_await send_saved(worker, queue, std::move(request));
   if (state_.is_read_over_mqtt(queue) && !task.is_probe())
     co_return co_await read_session(worker, task, routes, std::move(request));
@@ -211,8 +216,6 @@ asio::awaitable<Outcome<TransferResult>> TaskRunner::read_session(Worker& worker
     co_return fault("it cannot be read over MQTT, {}. {}", opened.error(), remedy);
   request.source = &source;
   request.limit.reset();
-  // The session's other queue may count a message that comes again.
-  state_.row_of(task.queue).has_other_exits = true;
   DeliveryGuard guard(state_, task);
   const Outcome<TransferResult> result = co_await guard.transfer(engine, std::move(request));
   source.discard_deliveries();

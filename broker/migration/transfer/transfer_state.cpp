@@ -30,7 +30,8 @@ bool TransferState::is_read_over_mqtt(const Queue& queue) const {
 }
 
 std::string_view TransferState::reason_to_wait(const Queue& queue) const {
-  if (queue.stream) return "";
+  // An auto-delete queue disappears with its last consumer.
+  if (queue.stream || queue.auto_delete) return "";
   if (queue.needs_consumers()) return "its limits could drop them at the destination meanwhile";
   if (is_read_twice(queue)) return "reading them twice would reorder them (see --read-as)";
   return "";

@@ -82,8 +82,8 @@ void WorkerPool::stop(std::list<Worker>& workers) {
   const shovel::Clock::time_point now = shovel::Clock::now();
   for (Worker& worker : workers) {
     if (!worker.stop_deadline) worker.engine.request_stop();
-    if (std::exchange(worker.moved, state_.progress.moved) != state_.progress.moved ||
-        !worker.stop_deadline)
+    const std::uint64_t progress = state_.progress.moved + worker.engine.pending();
+    if (std::exchange(worker.progress, progress) != progress || !worker.stop_deadline)
       worker.stop_deadline = now + confirm_timeout_after_stop;
     if (now < *worker.stop_deadline) continue;
     worker.stop_deadline = now + confirm_timeout_after_stop;

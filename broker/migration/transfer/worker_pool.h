@@ -22,9 +22,9 @@ struct Worker {
   Connections connections;
   TransferEngine& engine;
   std::unique_ptr<shovel::Link> destination_link;  // for the current queue, at a RabbitMQ
-  // Set by a stop: when to give up waiting for confirms, unless more than `moved` messages move.
+  // Set by a stop: when to give up waiting for confirms, unless `progress` changes.
   std::optional<shovel::Clock::time_point> stop_deadline;
-  std::uint64_t moved = 0;
+  std::uint64_t progress = 0;
   bool is_busy = false;
   bool is_waiting = false;  // for room in a full queue; the round continues without it
 };

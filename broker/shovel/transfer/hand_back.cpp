@@ -11,21 +11,18 @@ namespace warren::shovel {
 namespace {
 
 constexpr std::chrono::milliseconds hand_back_poll_interval{100};
-// A source without a limit does not end while it has unacknowledged messages.
-constexpr std::chrono::seconds silence_without_limit{2};
 
 asio::awaitable<void> read_remaining(UnfinishedTransfer transfer,
                                      std::function<void(const Message&)> offer) {
   SourceFlow& source = transfer.source;
   Inbox& inbox = source.end().inbox();
-  const auto silence = transfer.request.limit ? TransferEnd::reply_timeout : silence_without_limit;
-  for (auto deadline = Clock::now() + silence;;) {
+  for (auto deadline = Clock::now() + TransferEnd::reply_timeout;;) {
     for (; !inbox.messages.empty(); inbox.messages.pop_front()) {
       if (!std::exchange(transfer.is_first_taken, false))
         transfer.request.rescue->examine(inbox.messages.front(), !inbox.error.empty());
       offer(inbox.messages.front());
       source.on_left();
-      deadline = Clock::now() + silence;
+      deadline = Clock::now() + TransferEnd::reply_timeout;
     }
     if (source.end().resume() || !inbox.messages.empty()) continue;
     if (!source.process_replies() || !inbox.problem.empty() || Clock::now() > deadline) co_return;
@@ -50,17 +47,18 @@ asio::awaitable<void> hand_back(UnfinishedTransfer transfer) {
   window.refuse_unconfirmed();
   window.give_up_refused(offer);
   rescue.sync();
+  TransferEnd& source = transfer.source.end();
+  const std::size_t saved = settled.size();
+  window.for_each_accepted([&](std::uint64_t tag) { settled.push_back(tag); });
+  transfer.request.on_transferred(settled.size() - saved);
+  // A source without a limit has no credit to end, and takes no acknowledgement after cancel().
+  if (!transfer.request.limit && source.inbox().error.empty()) {
+    source.acknowledge_all(std::exchange(settled, {}));
+    source.cancel();
+  }
   co_await read_remaining(transfer, offer);
   rescue.sync();
-  const std::size_t saved = settled.size();
-  while (window.ackable() > 0)
-    settled.push_back(window.release(1).tag);
-  for (const std::uint64_t tag : window.accepted_out_of_order())
-    settled.push_back(tag);
-  transfer.request.on_transferred(settled.size() - saved);
-  if (TransferEnd& source = transfer.source.end(); source.inbox().error.empty())
-    for (const std::uint64_t tag : settled)
-      source.acknowledge(tag);
+  if (source.inbox().error.empty()) source.acknowledge_all(settled);
 }
 
 }  // namespace warren::shovel

@@ -185,6 +185,8 @@ Outcome<> SourceFlow::acknowledge(bool keeps_credit_exact) {
   // with basic.cancel is requeued and counts as redelivered.
   if (flows && request_.until_drained && !request_.by_get && request_.source == nullptr)
     count = flow_ == Flow::open ? std::min(count, limit_ - prefetch_ - acknowledged_) : 0;
+  // The last acknowledgements are sent as one; see Channel::acknowledge_all().
+  if (!flows && request_.rescue != nullptr && window_.unconfirmed() > 0) return {};
   if (count == 0 || (flows && request_.save_position && count < prefetch_ / 2)) return {};
   const std::uint64_t published = request_.forwards ? window_.published_among(count) : count;
   if (left_ > 0) {
@@ -203,8 +205,10 @@ Outcome<> SourceFlow::acknowledge(bool keeps_credit_exact) {
 
 // A cumulative acknowledgement would include the messages that were left.
 void SourceFlow::acknowledge_each(std::uint64_t count) {
-  for (std::uint64_t done = 0; done < count; ++done)
-    from_.acknowledge(window_.release(1).tag);
+  std::vector<std::uint64_t> tags;
+  while (tags.size() < count)
+    tags.push_back(window_.release(1).tag);
+  from_.acknowledge_all(tags);
 }
 
 void SourceFlow::acknowledge_out_of_order() {

@@ -85,6 +85,11 @@ void Window::for_each_body(const std::function<void(Body&)>& visit) {
     visit(entry.message.body);
 }
 
+void Window::for_each_accepted(const std::function<void(std::uint64_t)>& visit) const {
+  for (const Entry& entry : entries_)
+    if (entry.state == State::accepted) visit(entry.message.tag);
+}
+
 Message Window::release(std::size_t count) {
   CHECK(count > 0 && count <= ackable_, "{} of {} confirmed messages", count, ackable_);
   Message last = std::move(entries_[count - 1].message);

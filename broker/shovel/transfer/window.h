@@ -36,6 +36,7 @@ class Window {
 
   // The delivery tags of the messages that were accepted, but are not ackable yet.
   std::vector<std::uint64_t> accepted_out_of_order() const;
+  void for_each_accepted(const std::function<void(std::uint64_t tag)>& visit) const;
   // How many of the first `count` messages were published.
   std::size_t published_among(std::size_t count) const;
   std::size_t size() const { return entries_.size(); }

@@ -330,9 +330,11 @@ def test_refused_messages_of_qos_0_are_saved(places: Places, tmp_path: pathlib.P
             publisher.publish("loose", b"%d" % number)
     limit = f"vhost-limits/{new.vhost}/max-stored-bytes"
     new.make().api.do("PUT", limit, {"value": 500})
-    assert "messages are saved" in move(old, new, "--force", "--save-to", str(tmp_path), status=65)
+    said = move(old, new, "--force", "--save-to", str(tmp_path), status=65)
+    assert "messages are saved" in said
     new.api.do("DELETE", limit)
-    move(old, new, "--save-to", str(tmp_path))
+    said += move(old, new, "--save-to", str(tmp_path))
+    assert new.count("mqtt-subscription-sleeperqos0") == 30, said
     assert [int(one.payload) for one in received(new, "sleeper", 5, 30)] == list(range(30))
 
 

@@ -80,7 +80,7 @@ def test_endangered_messages_are_saved_and_sent_first(places, tmp_path, limit, o
     old, new = places
     fill_limited(old, 100, limit)
     limit_storage(new.make(), 1000)
-    options = [*options, "--force", "--window", "40", "--save-to", str(tmp_path / "a" / "b")]
+    options = [*options, "--force", "--window", "80", "--save-to", str(tmp_path / "a" / "b")]
     with Mover(old, new, *options) as mover:
         wait_until(lambda: list(tmp_path.rglob("*.messages")), what="the saved messages")
         mover.process.send_signal(signal.SIGHUP)
@@ -174,3 +174,17 @@ def test_a_degraded_result_needs_consent(places):
         said = move(places, status, *options)
         assert "The retention of stream 's'" in said and "has removed the records before" in said
         assert row_of(said, old, "brief") == "1 1 0 0 moved, 1 read only once"
+
+
+def test_an_auto_delete_queue_moves_before_its_consumer_leaves(places):
+    old, new = places
+    with old.channel() as client:
+        client.confirm_delivery()
+        client.queue_declare("q", durable=True, auto_delete=True, arguments={"x-max-length": 100})
+        for _ in range(10):
+            client.basic_publish("", "q", b"m")
+        client.basic_qos(prefetch_count=1)
+        next(client.consume("q"))
+        with Mover(old, new) as mover:
+            mover.says(TURN)
+    assert new.count("q") == 9

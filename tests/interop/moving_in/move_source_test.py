@@ -170,7 +170,7 @@ def test_no_wait_does_not_succeed_while_a_client_holds_messages(places: Places) 
             fill(old, queue, 10, {"x-queue-type": kind})
             for _ in range(held):
                 client.basic_get(queue)
-        with Mover(old, new, "--no-wait") as mover:
+        with Mover(old, new, "--no-wait", "--read-as", "amqp091") as mover:
             assert mover.end() == 65, mover.output
     assert set(re.findall(r"queue '(\S+)' .* has not moved", mover.output)) == {
         queue for queue, (_, held) in queues.items() if held}, mover.output

@@ -20,5 +20,15 @@ TEST(Ledger, AnEmptySourceDoesNotAccountForUnconfirmedMessages) {
   EXPECT_TRUE(row.adds_up());
 }
 
+TEST(Ledger, NewMessagesDoNotMakeUpForRequeuedOnes) {
+  LedgerRow row{.is_verified = true, .has_other_exits = true};
+  row.on_transfer(0, 0, 0);
+  row.on_transfer(0, 1000, 0);
+  row.confirmed = 4600;
+  row.on_transfer(0, 4600, 600);
+  EXPECT_EQ(row.gone(), 400u);
+  EXPECT_FALSE(row.adds_up());
+}
+
 }  // namespace
 }  // namespace warren::migration
