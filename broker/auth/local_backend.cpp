@@ -32,6 +32,8 @@ std::string best_administrator(const catalog::Snapshot& catalog, std::string_vie
   std::map<std::string, int> ranks;
   catalog.for_each_permission([&](const catalog::PermissionInfo& permission) {
     if (!vhost.empty() && permission.vhost != vhost) return;
+    // move_from deletes its temporary user, which would disconnect a shovel that acts as it.
+    if (permission.user.starts_with("warren-move-")) return;
     for (const std::string* may : {&permission.configure, &permission.write, &permission.read})
       ranks[permission.user] += may->empty() ? 0 : *may == ".*" ? 2 : 1;
   });
