@@ -1,8 +1,9 @@
-// Counts a broker's clients through its HTTP API. Connections of plugins, shovels and migrations
-// are not counted, but the federation links of other clusters are.
+// Counts a broker's clients through its HTTP API. Connections of plugins and migrations are not
+// counted, but the federation links and shovels of other clusters are.
 #pragma once
 
 #include <cstddef>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,12 +19,14 @@ struct Clients {
   // Merges two listings of /api/connections. RabbitMQ's `statistics` include client properties, but
   // lag by seconds or are disabled. Its `tracked` connections are current, but lack the properties.
   static Clients of(const json::value& statistics, const json::value& tracked,
-                    const std::vector<std::string>& vhosts);
+                    const std::vector<std::string>& vhosts,
+                    const std::set<std::string>& ignored = {});
   // `own` is the number of connections that the migration has open to this broker.
   std::size_t count(std::size_t own) const;
 };
 
-// Blocks.
-Outcome<Clients> list_clients(const Api& api, const std::vector<std::string>& vhosts);
+// Connections whose client-provided name is in `ignored` are not counted. Blocks.
+Outcome<Clients> list_clients(const Api& api, const std::vector<std::string>& vhosts,
+                              const std::set<std::string>& ignored = {});
 
 }  // namespace warren::migration

@@ -120,12 +120,11 @@ DefinitionFilter::Filtered DefinitionFilter::filter(const json::object& source,
     out.filling[kind] = std::move(filling);
     out.late[kind] = std::move(late);
   }
-  // Report deletions at the source. Queues, bindings and shovels are exempt, because they routinely
+  // Report deletions at the source. Queues and bindings are exempt, because they routinely
   // disappear.
   for (const auto& [identity, entry] : seen_)
     for (const char* kind : {"users", "permissions", "topic_permissions", "policies", "parameters"})
-      if (!now.contains(identity) && identity == identity_of(kind, entry) &&
-          text_at(entry, "component") != "shovel")
+      if (!now.contains(identity) && identity == identity_of(kind, entry))
         out.omissions.push_back(title_of(kind, entry) +
                                 " was deleted at the source: delete it at the destination yourself "
                                 "if it is not needed");

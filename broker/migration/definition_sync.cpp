@@ -63,6 +63,12 @@ Outcome<> make_room_for_queues(const Api& api, const json::array& parameters) {
 
 // Retries, because the migration's own connections may still be listed just after they closed.
 Outcome<bool> has_clients(const Api& api, const std::string& vhost) {
+  // The links and shovels that an interrupted run has started need the bindings too.
+  for (const char* kind : {"federation-links/", "parameters/shovel/"}) {
+    const Outcome<Api::Response> listed = api.request("GET", kind + escaped(vhost));
+    if (!listed) return std::unexpected(listed.error());
+    if (!items_of(listed->body).empty()) return true;
+  }
   for (int attempts = 1;; ++attempts) {
     const Outcome<Clients> clients = list_clients(api, {vhost});
     if (!clients) return std::unexpected(clients.error());

@@ -31,7 +31,7 @@ class Migration {
   Outcome<Completion> run(const json::value& definitions, bool direct_enqueue) {
     if (auto forgotten = parts_.checkpoint.forget_deleted(); !forgotten)
       return std::unexpected(forgotten.error());
-    const Outcome<bool> has_changed = parts_.federation.recover();
+    const Outcome<bool> has_changed = parts_.handover.recover();
     if (!has_changed) return std::unexpected(has_changed.error());
     if (auto loaded = *has_changed ? definitions_.reload() : definitions_.load(definitions);
         !loaded)
@@ -41,7 +41,7 @@ class Migration {
     if (done && !parts_.definition_sync.all_vhosts_live()) done = fill();
     if (done && !parts_.definition_sync.all_vhosts_live() && !parts_.transfer.is_stopped())
       done = activate();
-    if (done && !parts_.transfer.is_stopped()) done = hand_over_links();
+    if (done && !parts_.transfer.is_stopped()) done = hand_over();
     if (done && !parts_.transfer.is_stopped()) done = catch_up();
     if (done && !parts_.transfer.is_stopped()) done = cut_over_clients();
     if (done && !parts_.transfer.is_stopped() && parts_.plan.waits) done = final_checks();
@@ -150,17 +150,24 @@ class Migration {
   Outcome<> activate() {
     Outcome<> done = definitions_.reload();
     if (done) done = parts_.definition_sync.import_accounts();
+    // Activating a Warren can dead-letter messages to an exchange that a shovel reads.
+    if (done && !parts_.destination.is_rabbitmq()) {
+      done = parts_.definition_sync.import_queues();
+      if (done) done = parts_.handover.prepare();
+      if (parts_.transfer.is_stopped()) return done;
+    }
     if (done) done = parts_.definition_sync.activate();
     for (const std::string& vhost : parts_.definition_sync.vhosts())
       if (done) done = rounds_.hold_expiry(vhost);
     return done;
   }
 
-  Outcome<> hand_over_links() {
+  Outcome<> hand_over() {
     parts_.transfer.disconnect_idle();
-    for (const std::string& vhost : parts_.definition_sync.vhosts())
-      if (auto moved = parts_.federation.run(vhost); !moved) return moved;
-    return {};
+    const Outcome<> done = parts_.handover.cut_over();
+    if (!done || parts_.plan.waits || parts_.transfer.is_stopped()) return done;
+    const Outcome<std::size_t> clients = count_clients();
+    return clients ? without_value(parts_.handover.finish(*clients > 0)) : without_value(clients);
   }
 
   void copy_retained() {
@@ -202,8 +209,8 @@ class Migration {
   }
 
   Outcome<std::size_t> count_clients() {
-    const Outcome<Clients> clients =
-        list_clients(parts_.plan.source, parts_.definition_sync.vhosts());
+    const Outcome<Clients> clients = list_clients(
+        parts_.plan.source, parts_.definition_sync.vhosts(), parts_.handover.own_clients());
     if (!clients) return std::unexpected(clients.error());
     return clients->count(parts_.transfer.source_connections());
   }
@@ -233,6 +240,7 @@ class Migration {
                         reported_clients));
       if (Clock::now() - loaded > reload_interval) {
         if (auto done = definitions_.reload(); !done) return done;
+        if (auto done = parts_.handover.poll(); !done) return done;
         loaded = Clock::now();
       }
       const std::uint64_t moved = parts_.transfer.progress().moved;
@@ -275,6 +283,13 @@ class Migration {
         rounds_.on_source_in_use();
         continue;
       }
+      if (auto loaded = definitions_.reload(); !loaded) return loaded;
+      const Outcome<bool> has_stopped_shovels = parts_.handover.finish(false);
+      if (!has_stopped_shovels) return without_value(has_stopped_shovels);
+      if (*has_stopped_shovels) {
+        rounds_.on_source_in_use();
+        continue;
+      }
       rounds_.report(last->discrepancies, true);
       break;
     }
@@ -287,8 +302,6 @@ class Migration {
     copy_retained();
     report_held_back();
     if (auto loaded = definitions_.reload(); !loaded) return loaded;
-    for (const std::string& text : parts_.federation.late_upstreams())
-      parts_.report_omission(text);
     for (const auto& [vhost, name] : definitions_.auto_delete_queues()) {
       const std::string path = fmt::format("queues/{}/{}", escaped(vhost), escaped(name));
       const Outcome<json::value> here = parts_.plan.destination.get(path);

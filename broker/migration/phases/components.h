@@ -9,7 +9,7 @@
 #include "broker/migration/checkpoint.h"
 #include "broker/migration/definition_sync.h"
 #include "broker/migration/expiry_hold.h"
-#include "broker/migration/federation_handover.h"
+#include "broker/migration/handover/handover.h"
 #include "broker/migration/loss_check.h"
 #include "broker/migration/migrate.h"
 #include "broker/migration/mqtt/delayed_wills.h"
@@ -46,7 +46,7 @@ class Components {
   Checkpoint checkpoint;
   Checkpoint reverse_checkpoint;  // of an earlier migration in the other direction
   DefinitionSync definition_sync;
-  FederationHandover federation;
+  Handover handover;
   QueueTransfer transfer;
   StreamTransfer streams;
   LossCheck loss_check;

@@ -13,7 +13,7 @@ SourceDefinitions::SourceDefinitions(Components& parts)
 Outcome<> SourceDefinitions::load(const json::value& definitions) {
   json::value moving = movable(definitions, parts_.plan.from.vhost);
   parts_.loss_check.load_definitions(moving);
-  parts_.federation.take_upstreams(moving.get_object());
+  parts_.handover.take_parameters(moving.get_object());
   for (const std::string& warning : exchange_warnings(moving))
     parts_.warn_once(warning);
   for (const std::string& warning : topic_warnings(moving, parts_.destination))

@@ -7,12 +7,14 @@
 #include <boost/asio/io_context.hpp>
 #include <charconv>
 #include <chrono>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <thread>
 #include <utility>
 
 #include "broker/migration/definition_sync.h"
+#include "broker/migration/handover/handover.h"
 #include "broker/migration/loss_check.h"
 #include "broker/migration/saved/saved_markers.h"
 #include "broker/migration/transfer/transfer_state.h"
@@ -87,6 +89,12 @@ class PreflightCheck {
     check_disks();
     check_saved(saved);
     describe_effects();
+    const Outcome<HandoverPlan> handover = plan_handover(
+        {plan_.source, source_, plan_.from}, {plan_.destination, destination_, plan_.to}, vhosts_);
+    if (!handover) return std::unexpected(handover.error());
+    std::ranges::copy(handover->source_changes, std::back_inserter(result_.source_changes));
+    std::ranges::copy(handover->kill_risks, std::back_inserter(result_.kill_risks));
+    std::ranges::copy(handover->obstacles, std::back_inserter(result_.problems));
     return std::move(result_);
   }
 

@@ -25,7 +25,7 @@ def other_cluster() -> Iterator[Cluster]:
 @pytest.fixture(scope="session")
 def rabbit() -> Iterator[RabbitMQ]:
     try:
-        broker = RabbitMQ(reserve_ports(), RABBITMQ_PLUGINS,
+        broker = RabbitMQ(reserve_ports(), [*RABBITMQ_PLUGINS, "rabbitmq_shovel_management"],
                           "cluster_name = rabbit-site\ncollect_statistics_interval = 500\n")
     except Unavailable as why:
         pytest.skip(str(why))

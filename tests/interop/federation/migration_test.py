@@ -1,9 +1,10 @@
-"""`warrenctl move_from` for a real RabbitMQ that is a downstream or an upstream."""
+"""`warrenctl move_from` for a real RabbitMQ that is a downstream or an upstream, or has shovels."""
 
+import signal
 from collections.abc import Iterator
 
 import pytest
-from federation import Site
+from federation import Site, with_hyphens
 from house import Mover, Place
 from warren_cluster import Cluster, wait_until
 
@@ -26,6 +27,27 @@ def fill_inbox(site: Site) -> None:
 
 def numbers(first: int, end: int) -> list[bytes]:
     return [b"%d" % number for number in range(first, end)]
+
+
+def running_shovels(site: Site) -> set[str]:
+    return {row["name"] for row in site.api.get("shovels")
+            if row["vhost"] == site.vhost and row["state"] in ("running", "flow")}
+
+
+def wait_for_shovels(site: Site, *names: str) -> None:
+    wait_until(lambda: running_shovels(site) == set(names), interval=0.1, what=f"shovels {names}")
+
+
+def set_shovel(site: Site, name: str, **keys: object) -> None:
+    """By default, both ends are the site itself, and it fills the queue `name`."""
+    local = f"amqp:///{site.vhost}"
+    value = {"src_uri": local, "dest_uri": local, "dest_queue": name, "reconnect_delay": 1} | keys
+    site.api.do("PUT", site.path("parameters/shovel", name), {"value": with_hyphens(value)})
+
+
+def expect_exactly(site: Site, queue: str, bodies: list[bytes]) -> None:
+    assert sorted(message.body for message in site.receive(queue, len(bodies))) == sorted(bodies)
+    assert site.depth(queue) == 0
 
 
 def test_a_rehearsal_takes_nothing_and_a_migration_takes_over_the_backlog(
@@ -124,3 +146,121 @@ def test_a_migration_waits_for_remote_links_but_not_for_the_sources_own(
     up.wait_for_links()
     up.publish("news", "key", b"down")
     assert new.receive("inbox", 1)[0].body == b"down"
+
+
+def test_shovels_of_each_shape_move_there_and_back(
+        remote: Site, rabbit_site: Site, new_port: int) -> None:
+    old, new = rabbit_site, Site(new_port, rabbit_site.vhost)
+    topic = {"src_exchange": "amq.topic", "src_exchange_key": "#"}
+    old.channel.queue_declare("log", durable=True, arguments={"x-queue-type": "stream"})
+    shapes: dict[str, dict[str, str]] = {
+        "orders": {"src_uri": remote.uri, "src_queue": "outbox"},
+        "events": {"src_uri": remote.uri, **topic},
+        "audit": {"dest_uri": remote.uri, **topic},
+        "copies": {"src_uri": old.uri, "dest_uri": old.uri, **topic},
+        "records": {"src_queue": "log", "dest_uri": remote.uri}}
+    for name, keys in shapes.items():
+        set_shovel(old, name, **keys)
+    old.set_upstream("far", remote)
+    old.set_policy("federated", "^amq.fanout$")
+    old.wait_for_links()
+    wait_for_shovels(old, *shapes)
+    private_queues = old.bindings("amq.topic")
+
+    with Mover(place(old), place(new), "--grace", "0") as mover:
+        mover.says("Point the clients")
+        wait_for_shovels(old, "audit", "copies")
+        assert old.bindings("amq.topic") == private_queues
+        remote.publish("amq.topic", "key", *numbers(0, 10))
+        old.publish("amq.topic", "key", *numbers(0, 5))
+        new.publish("amq.topic", "key", *numbers(5, 10))
+        old.publish("", "log", *numbers(0, 10))
+        set_shovel(old, "late", src_queue="outbox", dest_uri=remote.uri)
+        wait_until(lambda: "outbox" in old.names("queues"), what="the late shovel")
+        old.close()
+        mover.succeeds()
+    assert old.api.get(old.path("parameters/shovel")) == []
+    wait_for_shovels(new, "late", *shapes)
+    for site in (remote, new):
+        site.publish("", "outbox", *numbers(0, 10))
+    for site, queue in ((new, "orders"), (new, "events"), (remote, "audit"), (new, "copies"),
+                        (remote, "records"), (remote, "late")):
+        expect_exactly(site, queue, numbers(0, 10))
+
+    new.close()
+    with Mover(place(new), place(old), "--grace", "0") as mover:
+        mover.succeeds()
+    wait_for_shovels(new)
+    wait_for_shovels(old, "late", *shapes)
+    old.publish("amq.topic", "key", b"back")
+    expect_exactly(old, "copies", [b"back"])
+
+
+def test_a_shovel_is_not_deleted_with_messages_in_its_private_queue(
+        remote: Site, rabbit_site: Site, new_port: int) -> None:
+    old, new = rabbit_site, Site(new_port, rabbit_site.vhost)
+    fill_inbox(remote)
+    for name, site in (("near", old), ("far", remote)):
+        set_shovel(old, name, src_uri=site.uri, src_exchange="amq.fanout", dest_uri=remote.uri,
+                   dest_queue="inbox")
+    wait_for_shovels(old, "near", "far")
+    old.publish("amq.fanout", "", b"near")
+    remote.publish("amq.fanout", "", b"far")
+    old.close()
+    with Mover(place(old), place(new), "--no-wait") as mover:
+        assert mover.end() == 65 and "runs at both ends" in mover.output, mover.output
+    remote.delete_policy("full")
+    expect_exactly(remote, "inbox", [b"near", b"far"])
+    with Mover(place(old), place(new), "--grace", "0") as mover:
+        mover.succeeds()
+    wait_for_shovels(old)
+    wait_for_shovels(new, "near", "far")
+
+
+def test_a_link_is_put_back_if_it_does_not_start_and_signals_leave_no_limit(
+        remote: Site, rabbit_site: Site, new_port: int) -> None:
+    old, new = rabbit_site, Site(new_port, rabbit_site.vhost)
+    old.bound_queue("inbox", "news")
+    old.set_upstream("far", remote)
+    old.set_policy("federated", "^news$")
+    old.wait_for_links()
+    remote.wait_for_binding("news", "#")
+    remote.publish("news", "key", b"0")
+    expect_exactly(old, "inbox", [b"0"])
+    upstream = old.upstream("far")
+    old.close()
+    no_connections = remote.path("vhost-limits", "max-connections")
+    remote.api.do("PUT", no_connections, {"value": 0})
+    with Mover(place(old), place(new), "--no-wait") as mover:
+        mover.says("cluster name is now")
+        remote.publish("news", "key", b"1")
+        assert mover.end() == 65 and "put back" in mover.output, mover.output
+    assert old.upstream("far") == upstream
+    new.wait_for_links(1, "paused")
+    remote.api.do("DELETE", no_connections)
+    expect_exactly(old, "inbox", [b"1"])
+    old.wait_for_links()
+
+    with Mover(place(old), place(new)) as mover:
+        mover.says(f"rabbitmqctl clear_vhost_limits -p '{old.vhost}'")
+        wait_until(lambda: old.api.get(old.path("vhost-limits")) or "have moved" in mover.output,
+                   what="the limit")
+        for number in (signal.SIGHUP, signal.SIGINT, signal.SIGINT):
+            mover.process.send_signal(number)
+        assert mover.end() != 0
+    assert old.api.get(old.path("vhost-limits")) == []
+    remote.publish("news", "key", b"2")
+    expect_exactly(new, "inbox", [b"2"])
+
+
+def test_a_shovel_does_not_act_as_the_temporary_user(remote: Site) -> None:
+    site, user = remote, "warren-move-test"
+    site.api.do("PUT", f"users/{user}", {"password": "secret", "tags": "administrator"})
+    for name, pattern in ((user, ".*"), ("guest", ".+")):
+        site.api.do("PUT", site.path("permissions", name),
+                    dict.fromkeys(("configure", "write", "read"), pattern))
+    set_shovel(site, "copies", src_exchange="amq.fanout")
+    wait_for_shovels(site, "copies")
+    users = {row["user"] for row in site.api.get(site.path("vhosts", "connections"))}
+    site.api.do("DELETE", f"users/{user}")
+    assert users == {"guest"}

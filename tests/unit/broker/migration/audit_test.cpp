@@ -33,6 +33,15 @@ TEST(Clients, AConnectionCountsBeforeTheStatisticsShowIt) {
   EXPECT_EQ(clients.count(5), 1u);
 }
 
+TEST(Clients, OnlyTheShovelsOfOtherBrokersCount) {
+  const json::value rows = parsed(R"([
+      {"name": "a", "vhost": "v", "client_properties": {"connection_name": "Shovel own"}},
+      {"name": "b", "vhost": "v",
+       "client_properties": {"connection_name": "Shovel far", "product": "Warren"}}])");
+  EXPECT_EQ(Clients::of(rows, rows, {"v"}).count(0), 2u);
+  EXPECT_EQ(Clients::of(rows, rows, {"v"}, {"Shovel own"}).count(0), 1u);
+}
+
 TEST(BrokerInventory, AnOldExportGetsItsVhostsDetailsAndItsClassicQueuesKeepTheirType) {
   json::value file = parsed(R"({"vhosts": [{"name": "v"}, {"name": "/"}], "queues": [
       {"vhost": "v", "arguments": {}}, {"vhost": "v", "arguments": {"x-queue-type": "quorum"}},
