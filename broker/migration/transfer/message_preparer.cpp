@@ -18,6 +18,10 @@ constexpr std::size_t placement_bytes = 1024;
 bool MessagePreparer::address(Worker& worker, Message& message, const Queue& queue,
                               const Routes& routes) {
   if (queue.session) state_.options.on_session_message(queue.vhost, message.routing_key);
+  // A broker does not send a redelivered message at QoS 0, although only the migration has had it.
+  if (message.redelivered && mqtt_client_of(queue.name))
+    message.redelivered =
+        !queue.name.ends_with("qos0") && amqp::scan_properties(message.properties)->persistent();
   if (message.body.size() > state_.options.max_message_bytes)
     return stop_at(queue,
                    fmt::format("its next message has {} bytes: raise max_message_size at the "
