@@ -61,7 +61,8 @@ json::object jwk_from_pem(std::string_view pem) {
           {"y", key_parameter(*key, OSSL_PKEY_PARAM_EC_PUB_Y, (bits + 7) / 8)}};
 }
 
-// Cloud Foundry's UAA writes a secret, or a key in PEM, in the member "value".
+// Cloud Foundry's UAA writes a secret, or a key in PEM, in the member "value". A standard key may
+// have that member too, with any content.
 json::value jwk_from_text(const std::string& text) {
   json::value jwk = json_util::parsed(text);
   if (!jwk.is_object()) return jwk_from_pem(text);
@@ -70,6 +71,7 @@ json::value jwk_from_text(const std::string& text) {
   json::object standard = json_util::text_at(jwk, "kty") == "MAC"
                               ? json::object{{"kty", "oct"}, {"k", base64url(value)}}
                               : jwk_from_pem(value);
+  if (standard.empty()) return jwk;
   standard["alg"] = json_util::member(jwk, "alg");
   return standard;
 }

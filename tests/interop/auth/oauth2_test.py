@@ -355,6 +355,8 @@ def test_configured_keys_and_an_untrusted_provider(provider: OidcProvider, tmp_p
         {{signing_keys, #{{
           <<"rsa">> => {{pem_file, "{tmp_path}/rsa.pem"}},
           <<"e.c">> => {{pem, <<"{stranger.certfile.read_text()}">>}},
+          <<"extra">> => {{map, #{{<<"kty">> => <<"oct">>, <<"k">> => <<"YWJj">>,
+                                 <<"value">> => <<"a label">>, <<"key_ops">> => [<<"verify">>]}}}},
           <<"uaa">> => {{map, #{{<<"kty">> => <<"MAC">>, <<"value">> => <<"hush">>}}}}
         }}}}]}}]}}].""")
     settings = {key: value for key, value in provider.settings().items() if "https" not in key}
@@ -363,6 +365,9 @@ def test_configured_keys_and_an_untrusted_provider(provider: OidcProvider, tmp_p
         assert login(node, "", altered(provider, {"kid": "e.c"}, stranger.key)) == 200
         for secret, code in ((b"hush", 200), (b"other", 403)):
             assert login(node, "", altered(provider, {"alg": "HS256", "kid": None}, secret)) == code
+        for secret, code in ((b"abc", 200), (b"a label", 403)):
+            token = altered(provider, {"alg": "HS256", "kid": "extra"}, secret)
+            assert login(node, "", token) == code
         assert "auth_oauth2.algorithms" in refusal(node, "", provider.token(alg="PS256"))
         assert "certificate" in refusal(node, "", provider.token())
         assert "hush" not in ctl(node, "environment")
