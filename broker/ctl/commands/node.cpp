@@ -35,12 +35,16 @@ bool is_broker(const std::string& pid) {
 int stop_node(const Options& options, bool waits) {
   const std::string pid =
       waits ? display_text(peek(options, "/api/warren/status"), "self.os_pid") : "";
+  const bool is_here = !options.target.data_dir.empty() && is_broker(pid);
   if (const int code = obey(options, "stop", "Stopping and halting node {} ...")) return code;
-  if (!waits) return exit_ok;
-  const bool is_here = !options.target.data_dir.empty();
+  // The end of a container's first process would kill this one, which a script takes for a failure.
+  if (!waits || (is_here && pid == "1" && options.command == "stop" && options.arguments.empty()))
+    return exit_ok;
   return await(options.waiting(seconds(120)), [&]() -> std::string {
-    const bool answers = get(options.target, "/api/warren/ready", options.timeout).has_value();
-    return answers || (is_here && is_broker(pid)) ? "Waiting for PID " + pid + " to terminate" : "";
+    const bool runs = is_here
+                          ? is_broker(pid)
+                          : get(options.target, "/api/warren/ready", options.timeout).has_value();
+    return runs ? "Waiting for PID " + pid + " to terminate" : "";
   });
 }
 
@@ -51,7 +55,7 @@ int stop(const Options& options) {
       say(options, fmt::format("Node {} is no longer running", options.target.text()));
       return exit_ok;
     }
-  return stop_node(options, !options.arguments.empty());
+  return stop_node(options, true);
 }
 
 int shutdown(const Options& options) {
@@ -155,9 +159,9 @@ int set_log_level(const Options& options) {
 
 constexpr Command node_table[] = {
     {"stop",
-     Help("Stops the node's process", "--idempotent",
-          "If PID_FILE is given, the command waits until the process has ended. The file is not "
-          "read."),
+     Help("Stops the node's process and waits until it has ended", "--idempotent",
+          "In a container whose first process is the node, it waits only if PID_FILE is given. The "
+          "file is not read."),
      "[--idempotent] [PID_FILE]", 0, 1, stop, Prints::nothing},
     {"shutdown", Help("Stops the node's process and waits until it has ended", "--no-wait"),
      "[--wait]", 0, 0, shutdown, Prints::nothing},

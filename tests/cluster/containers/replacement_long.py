@@ -158,7 +158,7 @@ def test_a_detached_node_joins_another_and_is_started_again(workshop):
     first = workshop.start("--hostname=one", "--network-alias=one", *common)
     first.put()
     script = ("docker-entrypoint.sh rabbitmq-server -detached; rabbitmqctl stop_app; "
-              "rabbitmqctl join_cluster rabbit@one; rabbitmqctl stop; sleep 2; echo again; "
+              "rabbitmqctl join_cluster rabbit@one; rabbitmqctl stop; echo again; "
               "exec rabbitmq-server")
     second = workshop.launch("--hostname=two", "--network-alias=two", *common,
                              command=("sh", "-ec", script)).await_line("again\n")

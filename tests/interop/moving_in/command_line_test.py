@@ -408,6 +408,12 @@ def test_shutdown_returns_when_the_process_has_ended() -> None:
         run(ending, "rabbitmqctl stop --idempotent")
 
 
+def test_the_store_is_free_when_stop_returns() -> None:
+    with Node(PORT + 9) as ending:
+        run(ending.wait(), "rabbitmqctl stop")
+        assert ending.last_words().endswith("stopped\n")
+
+
 def test_completion_follows_the_help() -> None:
     def complete(*words: str) -> list[str]:
         script = (f". {ROOT}/deploy/package/warrenctl.bash; COMP_WORDS=(\"$@\"); "
