@@ -1,6 +1,7 @@
 # The image of one node, compiled inside. docs/install/source.md says how to build and run it.
 #
 #   docker build -f deploy/Dockerfile -t warren .
+#   docker build -f deploy/Dockerfile --target nonroot -t warren:nonroot .
 #
 # An engine without BuildKit builds every stage that stands before its target. So the runtime stage
 # comes first: deploy/Dockerfile.from-host-build builds upon it and compiles nothing.
@@ -33,6 +34,8 @@ RUN install -d -m 0700 /usr/local/libexec/warren \
  && install -o warren -g warren -m 6555 /usr/bin/setpriv /usr/local/libexec/warren
 COPY deploy/warren-container.conf /etc/warren/warren.conf
 COPY deploy/container/entrypoint /usr/local/bin/warren-entrypoint
+COPY deploy/container/gosu /usr/local/bin/
+COPY --chown=warren:warren deploy/container/10-defaults.conf /etc/rabbitmq/conf.d/
 
 # The names that files and scripts for RabbitMQ's image use.
 RUN for name in ctl admin -diagnostics -plugins -queues -streams -upgrade; do \
@@ -40,6 +43,8 @@ RUN for name in ctl admin -diagnostics -plugins -queues -streams -upgrade; do \
  && ln -s warren-entrypoint /usr/local/bin/rabbitmq-server \
  && cp /usr/local/bin/warren-entrypoint /usr/local/bin/docker-entrypoint.sh \
  && cp /usr/local/bin/warren-entrypoint /docker-entrypoint.sh \
+ && ln -s gosu /usr/local/bin/su-exec \
+ && chmod 666 /etc/rabbitmq/conf.d/10-defaults.conf \
  && ln -s /usr/local/bin /opt/rabbitmq/sbin \
  && ln -s opt/rabbitmq/plugins /plugins
 # The programs then look for the mounted data volume, and read Bitnami's variables.
@@ -81,14 +86,17 @@ RUN if [ -f /etc/mirror-authorities.pem ]; then export SSL_CERT_FILE=/etc/mirror
             build/release/deploy/container/warren-own-folder \
  && strip /out/*
 
-# ---- the default: everything from source ----
-FROM runtime AS warren
+# ---- everything from source; images that are built from it keep the user warren ----
+FROM runtime AS nonroot
 COPY --from=build /out/ /usr/local/bin/
 # A mounted volume may belong to another user. No other program has capabilities.
 USER root
 RUN setcap cap_chown,cap_dac_override+p /usr/local/bin/warren-own-folder
 USER 5672:5672
 RUN warren-server --version && warrenctl version
+
+# ---- the default ----
+FROM nonroot AS warren
 # Dockerfiles that were written for RabbitMQ's image expect to run as root, in /. The entrypoint
 # changes back to the user warren.
 ONBUILD USER root

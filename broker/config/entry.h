@@ -45,6 +45,8 @@ struct Report {
   // started with them still does. One for syslog turns it off, because it may be meant to use TLS.
   std::vector<std::string> tolerated_problems{}, syslog_problems{};
   std::vector<UnknownKey> unknown_keys{};  // each also has a notice
+  // The image's default keeps guest on loopback, and no setting overrides it.
+  bool image_restricts_guest = false;
 };
 
 // Returns the list to which an invalid value of this key is added.

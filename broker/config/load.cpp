@@ -9,6 +9,7 @@
 #include "broker/config/auth/auth_checks.h"
 #include "broker/config/auth/oauth_clients.h"
 #include "broker/config/discovery.h"
+#include "broker/config/image/guest_default.h"
 #include "broker/config/plugins/plugin_listeners.h"
 #include "broker/config/rabbitmq/tls_keys.h"
 #include "broker/config/resolve.h"
@@ -201,6 +202,9 @@ Reading read_settings(const Sources& sources) {
   fill_in_log(settings);
   fill_in_workarounds(settings, entries);
   settings.locator_given = std::ranges::count(entries, "queue_leader_locator", &Entry::key) != 0;
+  report.image_restricts_guest = std::ranges::any_of(entries, [](const Entry& entry) {
+    return entry.key == local_guest_key && entry.value == "true" && !entry.yields_to.empty();
+  });
   report_tolerated_values(settings, report);
   if (report.problems.empty()) check_together(settings, report);
   if (sources.is_for_tool) report.problems.resize(problems_of_entries);

@@ -24,6 +24,7 @@ constexpr char secret_file[] = "needs-secret";
 constexpr char tls_file[] = "needs-tls";
 constexpr char loopback_file[] = "loopback-only";
 constexpr char all_plugins_file[] = "plugins-complete";
+constexpr char current_defaults_file[] = "current-defaults";
 constexpr char alarm_file[] = "data-loss-alarm";
 constexpr char ended_sessions_file[] = "ended-sessions";
 constexpr char removed_file[] = "store/removed-from-cluster";
@@ -72,6 +73,11 @@ Result<void> DataDirectory::prepare_store() const {
   return fail(ReplyCode::internal_error,
               fmt::format("cannot create the data directory {}: {} (set data_dir)", path_.string(),
                           error.message()));
+}
+
+bool DataDirectory::has_store() const {
+  std::error_code error;
+  return fs::exists(path_ / "store", error);
 }
 
 Result<std::string> DataDirectory::plan_join(DiskId disk, OldStore old,
@@ -186,6 +192,15 @@ bool DataDirectory::has_all_plugins() const {
 
 Result<void> DataDirectory::set_has_all_plugins() const {
   return set_mark(all_plugins_file, true);
+}
+
+bool DataDirectory::has_current_defaults() const {
+  std::error_code error;
+  return fs::exists(path_ / current_defaults_file, error);
+}
+
+Result<void> DataDirectory::set_current_defaults(bool current) const {
+  return set_mark(current_defaults_file, current);
 }
 
 bool DataDirectory::was_removed() const {

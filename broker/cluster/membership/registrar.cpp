@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/catalog/bootstrap_level.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/level_table.h"
 #include "broker/catalog/placement.h"
@@ -150,6 +151,11 @@ void Registrar::initialize_catalog() {
     });
   // Raise the level in the next entry, before any request can need its features.
   if (belonging_.level > catalog::released_level) raise_level(belonging_.level);
+  if (belonging_.level >= catalog::current_defaults_level)
+    command(
+        catalog::PutParameter{"", catalog::internal_component, catalog::bootstrap_level_parameter,
+                              fmt::to_string(belonging_.level.value)},
+        [](const auto*) {});
 }
 
 void Registrar::raise_level(Level level) {

@@ -34,6 +34,13 @@ constexpr NamePair plain_settings[] = {{"VHOST", "default_vhost"},
                                        {"DISK_FREE_ABSOLUTE_LIMIT", "disk_free_limit.absolute"},
                                        {"DISK_FREE_RELATIVE_LIMIT", "disk_free_limit.relative"}};
 
+// Unlike VHOST or PLUGINS, these names are unlikely in files for the official image.
+constexpr const char* distinctive_variables[] = {
+    "ERL_COOKIE_FILE",          "CLUSTER_NODE_NAME",   "NODE_PORT_NUMBER",
+    "NODE_SSL_PORT_NUMBER",     "MANAGER_PORT_NUMBER", "MANAGEMENT_PORT_NUMBER",
+    "MANAGER_BIND_IP",          "MANAGEMENT_BIND_IP",  "DISK_FREE_ABSOLUTE_LIMIT",
+    "DISK_FREE_RELATIVE_LIMIT", "ENABLE_LDAP"};
+
 constexpr char bitnami_scripts[] = "/docker-entrypoint-initdb.d";
 
 // Bitnami separates the items of a list with commas, semicolons or blanks.
@@ -52,9 +59,13 @@ class BitnamiReader {
     is_certain_ = !out_.directories.empty();
     for (const char* name : {"ERL_COOKIE", "NODE_TYPE", "MANAGEMENT_ALLOW_WEB_ACCESS"})
       is_certain_ |= variables_.find(name) != nullptr;
+    is_likely_ = has_bitnami_mount();
+    for (const char* name : distinctive_variables)
+      is_likely_ |= variables_.find(name) != nullptr;
     for (const auto& [own, official] : official_names)
       variables_.rename(own, official);
     is_certain_ |= take("SECURE_PASSWORD").has_value();
+    is_likely_ |= is_certain_;
     for (const auto& [name, key] : plain_settings)
       if (const auto entry = take(name)) add(key, *entry);
     if (!is_password_for_others(started_by_script)) read_user();
@@ -117,7 +128,7 @@ class BitnamiReader {
   // Files for the official image use RABBITMQ_PASSWORD too: for a script that adds a user beside
   // guest, or for the application, through a shared file of variables.
   bool is_password_for_others(bool started_by_script) const {
-    if (is_certain_ || has_bitnami_mount()) return false;
+    if (is_likely_) return false;
     const Entry* password = variables_.find("PASSWORD");
     return !variables_.find("USERNAME") && password &&
            (variables_.find("USER") ? started_by_script : password->value == "guest");
@@ -131,15 +142,17 @@ class BitnamiReader {
     const std::optional<Entry> alias = password && !is_certain_ ? take("USER") : std::nullopt;
     if (user)
       add("default_user", *user);
-    else if (is_certain_ || password)
+    else if (is_likely_ || password)
       add("default_user", alias.value_or(Entry{.value = "user"}),
           is_certain_ ? "" : "default_pass");
     if (password)
       add("default_pass", *password);
-    else if (is_certain_ || user)
+    else if (is_likely_ || user)
       add("default_pass", {.value = "bitnami"}, is_certain_ ? "" : "default_user=");
     std::optional<Entry> remote = take("MANAGEMENT_ALLOW_WEB_ACCESS");
-    if (!remote || is_on(*remote)) return;
+    if (remote && is_on(*remote)) return;
+    out_.restricts_guest = is_likely_;
+    if (!remote) return;
     const Entry* official = variables_.find("DEFAULT_USER");
     const std::string name = official ? official->value : user ? user->value : "user";
     // Not a fallback, because the image's warren.conf lets guest log in from other hosts.
@@ -225,7 +238,8 @@ class BitnamiReader {
   RabbitmqVariables& variables_;
   const Volumes& volumes_;
   Report& report_;
-  bool is_certain_ = false;  // that the container was set up for Bitnami's image
+  bool is_certain_ = false,
+       is_likely_ = false;  // that the container was set up for Bitnami's image
   BitnamiSettings out_;
 };
 

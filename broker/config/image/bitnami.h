@@ -16,6 +16,7 @@ struct BitnamiSettings {
   Entries plugins;
   std::vector<std::string> directories;  // of configuration files; a later one overrides
   bool keeps_default_user = false;       // see ImageFacts
+  bool restricts_guest = false;  // Bitnami's image would not let it connect from other hosts
 };
 
 // Removes Bitnami's variables from `variables`, or gives them the official image's names.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/config/auth/auth_rows.h"
+#include "broker/config/rabbitmq/rules.h"
 #include "broker/config/tables/rows.h"
 
 namespace warren::config::tables {
@@ -160,9 +161,17 @@ constexpr ListenerRow advertised_listener_rows[] = {
      "The host:port for {0} clients of the TLS listener with this name"},
 };
 
+const char* effect_of_listing(const Plugin& plugin) {
+  if (find_rule(plugin_rules(), plugin.name)->treatment != Treatment::applied)
+    return "does not set this";
+  return plugin.needs_own_switch
+             ? "also sets this, unless release 0.4.0 or older created the cluster"
+             : "also sets this";
+}
+
 void add_listener_rows(Rows& rows, const Plugin& plugin, std::span<const ListenerRow> more) {
-  const std::string in_list = fmt::format("The plugin {} in enabled_plugins {} this", plugin.name,
-                                          plugin.needs_own_switch ? "does not set" : "also sets");
+  const std::string in_list =
+      fmt::format("The plugin {} in enabled_plugins {}", plugin.name, effect_of_listing(plugin));
   const auto filled = [&](Text text) {
     return fmt::format(fmt::runtime(text), plugin.title, plugin.name, plugin.default_port, in_list);
   };

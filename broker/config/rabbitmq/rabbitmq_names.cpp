@@ -92,12 +92,14 @@ constexpr Rule plugins[] = {
     applied("rabbitmq_prometheus", "the metrics listener accepts connections on all addresses"),
     applied("rabbitmq_event_exchange", "it sets event_exchange.enabled"),
     applied("rabbitmq_{mqtt,stomp}", "it sets mqtt.enabled or stomp.enabled"),
+    applied("rabbitmq_stream{,_management}",
+            "it sets stream.enabled, unless release 0.4.0 or older created the cluster"),
     applied("rabbitmq_web_{mqtt,stomp}",
             "it sets web_mqtt.enabled or web_stomp.enabled, and enables the protocol over TCP too"),
     applied("rabbitmq_{management_agent,web_dispatch,shovel,shovel_management,peer_discovery_k8s,"
             "peer_discovery_common,message_deduplication} "
             "rabbitmq_{consistent_hash,random,recent_history,delayed_message}_exchange amqp_client "
-            "rabbitmq_amqp1_0",
+            "rabbitmq_amqp1_0 rabbitmq_stream_common",
             "it is built in"),
     applied("rabbitmq_federation{,_common,_management,_prometheus} "
             "rabbitmq_{exchange,queue}_federation",
@@ -109,9 +111,6 @@ constexpr Rule plugins[] = {
     applied("rabbitmq_trust_store", "it sets trust_store.enabled"),
     refused("*auth*", unknown_auth),
     refused("rabbitmq_peer_discovery_* autocluster rabbitmq_clusterer", no_discovery),
-    ignored("rabbitmq_stream{,_management,_common}",
-            "this list does not open the stream protocol's port. Set stream.enabled = true, or run "
-            "'warrenctl enable rabbitmq_stream'"),
     ignored("*", "Warren does not load plugins, and has no built-in replacement for this one"),
 };
 

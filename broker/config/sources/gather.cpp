@@ -10,6 +10,7 @@
 
 #include "broker/config/image/bitnami.h"
 #include "broker/config/image/data_place.h"
+#include "broker/config/image/guest_default.h"
 #include "broker/config/rabbitmq/advanced_config.h"
 #include "broker/config/rabbitmq/env_file.h"
 #include "broker/config/rabbitmq/rabbitmq_variables.h"
@@ -77,6 +78,21 @@ bool path_exists(const std::string& path) {
   return fs::status(path, error).type() != fs::file_type::not_found;
 }
 
+// A container engine creates an empty directory if the file that it should mount is missing. A
+// missing list of plugins stays an error, because it may enable the trust store.
+bool is_missing_mount(const std::string& path) {
+  std::error_code error;
+  return fs::is_directory(path, error) && fs::is_empty(path, error) &&
+         !path.ends_with("enabled_plugins");
+}
+
+// The name of a management plugin enables its protocol too.
+const Plugin* protocol_enabled_by(const std::string& name) {
+  for (const Plugin* plugin : all_plugins)
+    if (plugin->name == name || plugin->management_name == name) return plugin;
+  return nullptr;
+}
+
 // RabbitMQ's variables may omit a file's extension.
 std::string with_extension(const std::string& path, std::initializer_list<const char*> extensions) {
   for (const char* extension : extensions)
@@ -131,6 +147,7 @@ class SourceReader {
     append(all_.entries, variables_.settings(of_secrets));
     append(all_.entries, bitnami_.entries);
     append(all_.entries, own);
+    guest_.add_to(all_.entries, volumes.has_value(), bitnami_.restricts_guest);
     substitute(all_.entries, environment_, report_, sources.is_for_tool ? locates_node : nullptr);
     read_secret_files(all_.entries, of_secrets);
     if (volumes) place_data(*volumes);
@@ -186,6 +203,13 @@ class SourceReader {
   }
 
   std::optional<ConfigFile> read(const std::string& path) {
+    if (is_missing_mount(path)) {
+      report_.notices.push_back(
+          fmt::format("{} is ignored: it is an empty folder, not a file. If a file should be "
+                      "mounted there, check its path on the host",
+                      path));
+      return std::nullopt;
+    }
     if (!is_new(path)) return std::nullopt;
     auto file = read_config_file(path);
     if (file) return *std::move(file);
@@ -195,8 +219,13 @@ class SourceReader {
 
   void take(const ConfigFile& file, Origin origin) {
     if (is_erlang_config(file)) return take_erlang(file);
+    Entries entries = read_lines(file, origin, report_);
+    if (guest_.extract(file, entries) && entries.empty()) {
+      unchanged_image_file_ = file.path;
+      return;
+    }
     all_.from_rabbitmq |= origin == Origin::rabbitmq_file;
-    append(all_.entries, read_lines(file, origin, report_));
+    append(all_.entries, entries);
   }
 
   void take_erlang(const ConfigFile& file) {
@@ -255,14 +284,15 @@ class SourceReader {
       for (const char* pattern :
            {"rabbitmq.config", "rabbitmq.conf", "custom.conf", "conf.d/*.conf"})
         add_paths(paths, directory, pattern);
+    for (const std::string& path : paths)
+      if (const auto file = read(path)) take(*file, Origin::rabbitmq_file);
+    std::erase(paths, unchanged_image_file_);
     // If no other file is read this is an error: with only the defaults, the node would have the
     // user guest.
     if (is_missing)
       (paths.empty() ? report_.problems : report_.notices)
           .push_back(fmt::format("{}{}: there is no file {}, with or without .conf", named->place,
                                  named->key, stem));
-    for (const std::string& path : paths)
-      if (const auto file = read(path)) take(*file, Origin::rabbitmq_file);
   }
 
   void take_plugins() {
@@ -276,14 +306,15 @@ class SourceReader {
     }
     append(plugins, bitnami_.plugins);
     for (const Entry& plugin : plugins) {
-      follow(*find_rule(plugin_rules(), plugin.key), plugin, report_);
+      const Rule& rule = *find_rule(plugin_rules(), plugin.key);
+      follow(rule, plugin, report_);
+      if (rule.treatment != Treatment::applied) continue;
       if (const char* key = "event_exchange.enabled"; plugin.key == "rabbitmq_event_exchange")
         all_.entries.push_back({key, "true", plugin.place, Origin::variable, key});
       if (const char* key = "trust_store.enabled"; plugin.key == "rabbitmq_trust_store")
         all_.entries.push_back({key, "true", plugin.place, Origin::variable, key});
       // As in RabbitMQ, a WebSocket plugin also enables its protocol over TCP.
-      for (const Plugin* one = plugin_named(plugin.key); one != nullptr; one = one->base) {
-        if (one->needs_own_switch) break;
+      for (const Plugin* one = protocol_enabled_by(plugin.key); one != nullptr; one = one->base) {
         const std::string key = one->key("enabled");
         all_.entries.push_back({key, "true", plugin.place, Origin::variable, key});
       }
@@ -298,6 +329,8 @@ class SourceReader {
   Report& report_;
   std::vector<std::string> directories_;  // searched for the files that accompany rabbitmq.conf
   BitnamiSettings bitnami_;
+  GuestDefault guest_;
+  std::string unchanged_image_file_;  // it does not count as one of RabbitMQ's files
   Gathered all_;
 };
 

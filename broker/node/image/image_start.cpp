@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
@@ -94,8 +95,13 @@ void announce_image_start(const config::Settings& settings) {
     std::puts(line.c_str());
     std::fflush(stdout);
   };
+  for (const auto& [name, listener] : settings.amqp_listeners)
+    announce("started TCP listener on " + listener.text());
   for (const auto& [name, listener] : settings.tls.amqp_listeners)
     announce("started TLS (SSL) listener on " + listener.text());
+  announce(fmt::format(
+      "Starting broker... completed with {} plugins.",
+      std::ranges::count(settings.plugins.values, true, &config::PluginListeners::enabled)));
   announce("Server startup complete");
 }
 

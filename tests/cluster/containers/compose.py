@@ -18,6 +18,7 @@ from tools import BUILD, ROOT, compose_command
 NODES = (1, 2, 3)
 READY_LIMIT_S = 120
 IMAGE = "warren-test"
+NONROOT_IMAGE = f"{IMAGE}:nonroot"
 
 
 def free_ports(count):
@@ -79,12 +80,14 @@ class Compose:
                 self.await_serving()
             finally:
                 self.down(volumes=True)
+            self.image("Dockerfile", "--target", "nonroot", "--tag", NONROOT_IMAGE)
             return
         folder = ROOT / "build/image"
         folder.mkdir(parents=True, exist_ok=True)
         subprocess.run(["install", "-s", "-t", folder, *programs], check=True)
         self.image("Dockerfile", "--target", "runtime", "--tag", "warren-runtime")
         self.image("Dockerfile.from-host-build", "--tag", IMAGE)
+        self.image("Dockerfile.from-host-build", "--target", "nonroot", "--tag", NONROOT_IMAGE)
 
     def image(self, dockerfile, *arguments):
         done = subprocess.run(

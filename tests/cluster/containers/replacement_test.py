@@ -2,7 +2,8 @@
 
 import os
 
-from single_containers import NO_PRIVILEGES, docker, owners_and_contents, variables
+from compose import NONROOT_IMAGE
+from single_containers import NO_PRIVILEGES, docker, owners_and_contents, try_docker, variables
 from stream_peer import StreamPeer
 
 
@@ -71,3 +72,40 @@ def test_a_derived_image_opens_its_store_without_capabilities(workshop):
     node = workshop.start(volume, "--cap-drop=ALL", image=image)
     assert node.count() == 1
     assert node.shell("grep ^Uid: /proc/1/status").split()[1:] == ["5672"] * 4
+
+
+def test_an_image_from_the_nonroot_tag_needs_no_privileges_and_no_user(workshop):
+    image = workshop.build("COPY extra.conf /etc/warren/conf.d/",
+                           {"extra.conf": "heartbeat = 5\n"}, base=NONROOT_IMAGE)
+    assert docker("inspect", "--format", "{{.Config.User}}", image) == "5672:5672"
+    workshop.start(*NO_PRIVILEGES, image=image).put()
+
+
+def test_a_mounted_configuration_folder_keeps_guest_local_and_enables_streams(workshop):
+    folder = workshop.files({"enabled_plugins": "[rabbitmq_stream]."})
+    (folder / "rabbitmq.conf").mkdir()
+    node = workshop.start(f"--volume={folder}:/etc/rabbitmq")
+    node.assert_refuses()
+    node.exec("rabbitmq-plugins", "is_enabled", "rabbitmq_stream")
+    node.await_line("rabbitmq.conf is ignored: it is an empty folder")
+
+
+def test_bitnamis_volume_alone_creates_no_guest(workshop):
+    node = workshop.start("--volume=/bitnami/rabbitmq/mnesia")
+    assert node.exec("rabbitmqctl", "-s", "list_users").split() == ["user", "[administrator]"]
+
+
+def test_scripts_find_their_tools_and_log_line(workshop):
+    node = workshop.start()
+    assert "completed with" in node.logs()
+    node.shell("nc -z 127.0.0.1 5672; wget -q -O /dev/null http://127.0.0.1:15692/metrics")
+    show = ("sh", "-c", "echo $(id -u) $(id -G) $HOME")
+    for caller, tool, user, expected in [
+            ("root", "gosu", "rabbitmq", "5672 5672 /var/lib/rabbitmq"),
+            ("root", "su-exec", "1234:rabbitmq", "1234 5672 /"),
+            ("5672", "gosu", "rabbitmq:rabbitmq", "5672 5672 /var/lib/rabbitmq")]:
+        assert docker("exec", "--user", caller, node.name, tool, user, *show) == expected
+    for caller, user in ("root", "misspelt"), ("5672", "root"):
+        assert try_docker("exec", "--user", caller, node.name, "gosu", user, "true").returncode != 0
+    node.exec("rabbitmqctl", "stop")
+    assert docker("wait", node.name) == "0"

@@ -105,9 +105,9 @@ class Workshop:
             (folder / name).write_text(text)
         return folder
 
-    def build(self, steps, contents=None):
+    def build(self, steps, contents=None, base=IMAGE):
         image = self.name_for("rmi", "--force")
-        folder = self.files({"Dockerfile": f"FROM {IMAGE}\n{steps}\n", **(contents or {})})
+        folder = self.files({"Dockerfile": f"FROM {base}\n{steps}\n", **(contents or {})})
         docker("build", "--network", "none", "--tag", image, folder)
         return image
 

@@ -11,6 +11,7 @@
 
 #include "broker/base/check.h"
 #include "broker/config/load.h"
+#include "broker/node/cluster_defaults.h"
 #include "broker/node/node.h"
 #include "broker/runtime/crash_report.h"
 #include "broker/runtime/inherited.h"
@@ -45,8 +46,8 @@ int main(int argc, char** argv, char** environment) try {
   const auto port = static_cast<std::uint16_t>(parsed->settings.management.port + 30);
   const ClientProtocol protocol{{.endpoints = {{"127.0.0.1", port}}, .log_name = "line"},
                                 line::connection_factory};
-  Node node(parsed->settings,
-            {{protocol}, {std::make_shared<line::SlowBackend>()}, fail_on_marked_entry});
+  ClusterDefaults defaults(parsed->settings, parsed->report.image_restricts_guest);
+  Node node(defaults, {{protocol}, {std::make_shared<line::SlowBackend>()}, fail_on_marked_entry});
   const std::atomic<bool> stopping{false};
   if (const Result<void> started = node.start(stopping); !started) {
     std::fputs(started.error().text.c_str(), stderr);

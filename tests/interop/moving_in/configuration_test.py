@@ -130,7 +130,7 @@ def test_a_folder_of_rabbitmqs_files_starts_a_node(tmp_path: pathlib.Path) -> No
     (tmp_path / "conf.d/10-limits.conf").write_text("consumer_max_per_channel = 1\r\n")
     (tmp_path / "advanced.config").write_text(
         "[{rabbit, [{default_consumer_prefetch, {false, 1}}]}].")
-    (tmp_path / "enabled_plugins").write_text("[rabbitmq_management,rabbitmq_stream].")
+    (tmp_path / "enabled_plugins").write_text("[rabbitmq_management,rabbitmq_top].")
     (tmp_path / "rabbitmq-env.conf").write_text(
         f"NODENAME=hare@localhost\nNODE_IP_ADDRESS=127.0.0.1\nNODE_PORT={PORT}\n"
         f"DIST_PORT={PORT + 1}\nMNESIA_BASE={tmp_path}\nPID_FILE=$MNESIA_BASE/pid\n")
@@ -142,7 +142,7 @@ def test_a_folder_of_rabbitmqs_files_starts_a_node(tmp_path: pathlib.Path) -> No
         wait_for_line(log, "node hare@localhost serves clients")
         assert (tmp_path / "pid").read_text() == str(pid)
         assert (tmp_path / "warren-hare/store").is_dir()
-        for name in ("hipe_compile", "rabbitmq_stream", "log.file"):
+        for name in ("hipe_compile", "rabbitmq_top", "log.file"):
             assert log.read_text().count(f"{name} is ignored") == 1
         for prefix in ("", "/mq"):
             who = request_json(f"http://127.0.0.1:{HTTP}{prefix}/api/whoami", login="anna:p#w")

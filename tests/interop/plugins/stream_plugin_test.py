@@ -27,8 +27,7 @@ def test_an_operator_enables_it_with_tls_behind_a_proxy(authority: Authority) ->
         "stream.listeners.ssl.default": f"127.0.0.1:{SECURE[1]}",
         "stream.advertised_host": "mq.test", "stream.advertised_tls_port": 443}
     local = proxy_header("127.0.0.77")
-    named = {"RABBITMQ_ENABLED_PLUGINS": "rabbitmq_stream"}
-    with PluginNode(OWN_PORT, settings, environment=named) as node, contextlib.ExitStack() as stack:
+    with PluginNode(OWN_PORT, settings) as node, contextlib.ExitStack() as stack:
         node.wait().ctl("await_startup")
         with socket.socket() as probe:
             assert probe.connect_ex(PLAIN) != 0

@@ -7,11 +7,13 @@
 namespace warren::config {
 namespace {
 
-TEST(StreamPlugin, OnlyItsKeyEnablesIt) {
-  const Reading listed =
-      read_settings({.environment = {{"RABBITMQ_ENABLED_PLUGINS", "rabbitmq_stream"}}});
-  EXPECT_FALSE(listed.settings.plugins[stream_protocol_plugin].enabled);
-  EXPECT_THAT(listed.report.notices, testing::Contains(testing::HasSubstr("stream.enabled")));
+TEST(StreamPlugin, ItsNameOrItsKeyEnablesItAndTheKeyWins) {
+  for (const char* name : {"rabbitmq_stream", "rabbitmq_stream_management"}) {
+    Sources listed{.environment = {{"RABBITMQ_ENABLED_PLUGINS", name}}};
+    EXPECT_TRUE(read_settings(listed).settings.plugins[stream_protocol_plugin].enabled);
+    listed.files = {{"warren.conf", "stream.enabled = false"}};
+    EXPECT_FALSE(read_settings(listed).settings.plugins[stream_protocol_plugin].enabled);
+  }
   const Reading switched = read_settings({.environment = {{"WARREN_STREAM_ENABLED", "true"}}});
   EXPECT_TRUE(switched.settings.plugins[stream_protocol_plugin].enabled);
   EXPECT_EQ(effective_settings(switched.settings)["stream.listeners.tcp.default"], "0.0.0.0:5552");

@@ -394,6 +394,10 @@ TEST_F(RabbitmqFiles, ADirectoryIsReadAfterWarrensOwnFile) {
   EXPECT_EQ(load({.files = {own}, .environment = instead}).value().channel_max, 4u);
   std::filesystem::remove(directory / "rabbitmq.conf");
   std::filesystem::create_directory(directory / "rabbitmq.conf");
+  EXPECT_EQ(load({.files = {own}}).value().channel_max, 3u);
+  EXPECT_THAT(read_settings({.files = {own}}).report.notices,
+              ElementsAre(HasSubstr("rabbitmq.conf is ignored: it is an empty folder")));
+  write("rabbitmq.conf/rabbitmq.conf", "heartbeat = 2");
   EXPECT_THAT(load({.files = {own}}).error(), HasSubstr("it is a folder"));
 }
 
@@ -449,10 +453,67 @@ TEST_F(RabbitmqFiles, ErlangsFilesAreRefusedWithLineAndCause) {
   }
 }
 
+class ImageFiles : public RabbitmqFiles {
+ protected:
+  static constexpr char marked_line[] = "\nloopback_users.guest = false # the image's default\n";
+
+  Reading read_image(Pairs variables = {}, const std::string& own = marked_line) {
+    variables.emplace_back(in_image_variable, "true");
+    return read_settings(
+        {.files = {{"/none/warren.conf", own + "warren.rabbitmq_folder = " + directory.string()}},
+         .environment = variables});
+  }
+
+  bool opens_guest(const Pairs& variables = {}, const std::string& own = marked_line) {
+    return std::ranges::count(read_image(variables, own).settings.loopback_users, "guest") == 0;
+  }
+};
+
+TEST_F(ImageFiles, GuestIsOpenOnlyWhileBothDefaultsAreRead) {
+  EXPECT_FALSE(opens_guest());
+  EXPECT_TRUE(read_image().report.image_restricts_guest);
+  write("conf.d/10-defaults.conf", "heartbeat = 5");
+  EXPECT_FALSE(opens_guest());
+  write("conf.d/10-defaults.conf", marked_line);
+  EXPECT_TRUE(opens_guest());
+  EXPECT_FALSE(opens_guest({}, ""));
+  EXPECT_FALSE(opens_guest({{"RABBITMQ_CONFIG_FILES", write("other", "heartbeat = 5")}}));
+}
+
+TEST_F(ImageFiles, AnExplicitSettingForGuestWins) {
+  EXPECT_TRUE(opens_guest({}, "loopback_users.guest = false\n"));
+  for (const char* line : {"loopback_users = none", "loopback_users.guest = false"}) {
+    write("rabbitmq.conf", line);
+    EXPECT_TRUE(opens_guest()) << line;
+  }
+  write("conf.d/10-defaults.conf", marked_line);
+  for (const char* line : {"loopback_users = guest", "loopback_users.guest = true"}) {
+    write("rabbitmq.conf", line);
+    EXPECT_FALSE(opens_guest()) << line;
+    EXPECT_FALSE(read_image().report.image_restricts_guest) << line;
+  }
+}
+
+TEST_F(ImageFiles, BitnamisVariablesNeitherCreateNorOpenGuest) {
+  write("conf.d/10-defaults.conf", marked_line);
+  const Pairs bitnami{{"RABBITMQ_NODE_PORT_NUMBER", "5673"}};
+  EXPECT_EQ(read_image(bitnami).settings.default_user, "user");
+  EXPECT_FALSE(opens_guest(bitnami));
+  EXPECT_TRUE(opens_guest(
+      {{"RABBITMQ_USERNAME", "guest"}, {"RABBITMQ_MANAGEMENT_ALLOW_WEB_ACCESS", "true"}}));
+}
+
+TEST_F(ImageFiles, TheUnchangedDefaultsAreNotTheOperatorsConfiguration) {
+  write("conf.d/10-defaults.conf", marked_line);
+  EXPECT_FALSE(read_image().settings.from_rabbitmq);
+  EXPECT_THAT(read_image({{"RABBITMQ_CONFIG_FILE", "/no/such"}}).problems(),
+              HasSubstr("there is no file"));
+}
+
 TEST_F(RabbitmqFiles, PluginsAreBuiltInIgnoredOrRefused) {
-  write("enabled_plugins", "[rabbitmq_management,\r\n rabbitmq_shovel, rabbitmq_stream].");
+  write("enabled_plugins", "[rabbitmq_management,\r\n rabbitmq_shovel, rabbitmq_top].");
   const Reading reading = read("");
-  EXPECT_THAT(reading.report.notices, ElementsAre(HasSubstr(":2: rabbitmq_stream is ignored"),
+  EXPECT_THAT(reading.report.notices, ElementsAre(HasSubstr(":2: rabbitmq_top is ignored"),
                                                   HasSubstr("open on all addresses")));
   EXPECT_EQ(reading.settings.management.host, "0.0.0.0");
   EXPECT_EQ(good("management.tcp.ip = ::1").management.host, "::1");
