@@ -2,12 +2,13 @@
 
 import json
 import pathlib
+import subprocess
 from collections.abc import Callable
 from typing import Any
 
 from federation import Site
 from management import Management
-from warren_cluster import Cluster, wait_until
+from warren_cluster import CTL, Cluster, wait_until
 
 RESUME = "warrenctl resume_federation_upstream"
 RIGHTS = dict.fromkeys(("configure", "write", "read"), ".*")
@@ -105,6 +106,27 @@ def test_a_restored_copy_takes_nothing_and_deletes_nothing(
     assert up.names("queues") == [buffer]
     resume(remote)
     assert remote.receive("inbox", 1)[0].body == b"waits"
+
+
+def test_a_restored_cluster_takes_over_the_backlog(up: Site, down: Site,
+                                                   tmp_path: pathlib.Path) -> None:
+    with Cluster(nodes=1) as lost:
+        lost.ctl(1, "set_cluster_name", "paris")
+        buffer = federate(Site(lost.port(1), down.vhost).create(), up)
+        lost.ctl(1, "backup", str(tmp_path))
+    up.publish("news", "key", b"waits")
+
+    partial = subprocess.run([CTL, "--node", f"127.0.0.1:{down.api.port}", "restore", tmp_path,
+                              "--vhost", down.vhost], capture_output=True, text=True, check=True)
+    assert "set_cluster_name" in partial.stderr and down.cluster_name != "paris"
+
+    with Cluster(nodes=1) as new:
+        new.ctl(1, "restore", str(tmp_path))
+        site = Site(new.port(1), down.vhost)
+        site.wait_for_links(1, "paused")
+        resume(site)
+        assert site.receive("inbox", 1)[0].body == b"waits"
+        assert up.names("queues") == [buffer]
 
 
 def test_load_definitions_starts_links_only_in_a_new_cluster(up: Site,

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "broker/base/counted_nacks.h"
+#include "broker/federation/upstream.h"
 #include "broker/json/legacy_names.h"
 #include "broker/queue/filling.h"
 #include "broker/shovel/definition.h"
@@ -53,10 +54,23 @@ std::vector<json::object> policies_in(const json::value& definitions, const std:
   return policies;
 }
 
+std::string cluster_name_in(const json::value& definitions) {
+  for (const json::value& row : items_at(definitions, "global_parameters"))
+    if (text_at(row, "name") == "cluster_name") return text_at(row, "value");
+  return {};
+}
+
+bool is_upstream_row(const json::value& row) {
+  return text_at(row, "component") == federation::upstream_component;
+}
+
 class Planner {
  public:
   Planner(const json::value& saved, const json::value& present, const Selection& selection)
-      : saved_(saved), selection_(selection), saved_limits_(saved) {
+      : saved_(saved),
+        selection_(selection),
+        saved_limits_(saved),
+        present_name_(cluster_name_in(present)) {
     if (!selection.vhost || !present.is_object()) return;
     for (const auto& section : present.get_object())
       for (const json::value& row : items_of(section.value()))
@@ -89,12 +103,37 @@ class Planner {
     if (selection_.queue && plan_.destinations.empty())
       return failure(fmt::format("the backup has no queue '{}' in virtual host '{}'",
                                  *selection_.queue, *selection_.vhost));
+    plan_cluster_name();
     plan_.enables_event_exchange = !selection_.vhost && flag_at(saved_, "event_exchange");
     return std::move(plan_);
   }
 
  private:
   using Name = std::pair<std::string, std::string>;  // with its vhost first
+
+  // An exchange link's upstream queue is named after the link's cluster and vhost. Nothing else
+  // needs the old name, so a cluster without links keeps its own.
+  void plan_cluster_name() {
+    if (std::ranges::none_of(items_at(plan_.definitions, "parameters"), is_upstream_row)) return;
+    if (selection_.to_vhost && selection_.to_vhost != selection_.vhost)
+      return plan_.warnings.push_back(fmt::format(
+          "federated exchanges will not get the messages that wait upstream for virtual host '{}'. "
+          "To get them, restore it under that name",
+          *selection_.vhost));
+    const std::string name = cluster_name_in(saved_);
+    if (name.empty() || name == present_name_) return;
+    if (selection_.vhost)
+      return plan_.warnings.push_back(fmt::format(
+          "federated exchanges will not get the messages that wait upstream for cluster '{}'. To "
+          "get them, give this cluster that name with 'warrenctl set_cluster_name' before you "
+          "resume the links. Otherwise, delete those upstream queues once that cluster is gone",
+          name));
+    add("global_parameters", {{"name", "cluster_name"}, {"value", name}});
+    plan_.warnings.push_back(fmt::format(
+        "the cluster's name '{}' is restored too, because federation links find their upstream "
+        "queues by it",
+        name));
+  }
 
   void find_hashed_queues() {
     for (const json::value& row : items_at(saved_, "exchanges"))
@@ -259,6 +298,7 @@ class Planner {
   const json::value& saved_;
   const Selection& selection_;
   const TopicLimits saved_limits_;
+  const std::string present_name_;            // of the target cluster
   std::set<std::string> present_, declared_;  // identities
   std::set<std::string> super_streams_;       // the identities of those that the target has
   std::set<std::string> vhosts_, sources_;    // names
