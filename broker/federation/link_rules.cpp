@@ -52,7 +52,9 @@ boost::json::array selected_members(const catalog::Snapshot& catalog, const std:
 
 }  // namespace
 
-LinkRules::LinkRules(const catalog::Snapshot& catalog) : policies_(catalog.policies()) {
+LinkRules::LinkRules(const catalog::Snapshot& catalog,
+                     std::shared_ptr<const catalog::PolicyBook> policies)
+    : policies_(std::move(policies)) {
   const auto federates = [](const catalog::PolicyInfo& policy) {
     return catalog::find_federation_setting(policy.definition) != nullptr;
   };

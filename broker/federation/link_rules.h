@@ -16,7 +16,9 @@ namespace warren::federation {
 
 class LinkRules {
  public:
-  explicit LinkRules(const catalog::Snapshot& catalog);
+  explicit LinkRules(const catalog::Snapshot& catalog) : LinkRules(catalog, catalog.policies()) {}
+  // With other policies than the catalog's.
+  LinkRules(const catalog::Snapshot& catalog, std::shared_ptr<const catalog::PolicyBook> policies);
 
   // True if no policy names an existing upstream.
   bool empty() const { return vhosts_.empty(); }

@@ -16,7 +16,7 @@ Table previewed_objects(const boost::json::value& preview) {
   Table table{{"name", "type", "change", "policy_before", "policy_after", "messages", "dropped",
                "dead_lettered", "dropped_on_publish", "expires_in_ms", "accuracy"},
               {}};
-  for (const char* list : {"queues", "exchanges"})
+  for (const char* list : {"queues", "exchanges", "links"})
     for (const boost::json::value& row : items_at(preview, list)) {
       std::vector<boost::json::value>& cells = table.rows.emplace_back();
       for (const std::string& column : table.columns)
@@ -50,6 +50,14 @@ std::string preview_summary(const boost::json::value& totals) {
         "Queues with an unknown loss, because their leaders did not answer or run an earlier "
         "version: {}\n",
         count("unknown_queues"));
+  if (count("ended_links") > 0)
+    text += fmt::format("Federation links that end: {}\n", count("ended_links"));
+  if (count("deleted_backlogs") > 0)
+    text += fmt::format("Upstream queues of these links that are deleted with their messages: {}\n",
+                        count("deleted_backlogs"));
+  if (count("unknown_backlogs") > 0)
+    text += fmt::format("Of these, with an unknown loss; check their lengths at the upstream: {}\n",
+                        count("unknown_backlogs"));
   text += fmt::format("Messages dropped at once: {0}{1}\nMessages dead-lettered at once: {0}{2}\n",
                       roughly, count("dropped"), count("dead_lettered"));
   if (count("dropped_on_publish") > 0)

@@ -7,6 +7,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -21,7 +22,9 @@
 #include "broker/catalog/policy/policy_change.h"
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/config/values.h"
+#include "broker/federation/ended_links.h"
 #include "broker/protocols/http/admin/audit.h"
+#include "broker/protocols/http/admin/federation_links.h"
 #include "broker/protocols/http/admin/policies.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/server/request_memory.h"
@@ -56,7 +59,13 @@ struct PreviewedQueue {
   }
 };
 
+struct PreviewedLink {
+  federation::EndedLink ended;
+  std::optional<std::uint64_t> backlog;  // none: it is not connected, or the user may not see it
+};
+
 struct PreviewPlan {
+  std::vector<PreviewedLink> links;
   std::vector<PreviewedQueue> queues;
   std::map<queue::NewLimits, std::vector<QueueId>> by_limits;
 };
@@ -85,7 +94,18 @@ PreviewPlan plan_preview(const catalog::Snapshot& catalog, const PolicyChange& c
     plan.queues.push_back({affected, dead_letters});
     plan.by_limits[queue::NewLimits::of(settings)].push_back(info.id);
   }
+  for (auto& ended : federation::links_ended_by(change.policies_after(), catalog))
+    plan.links.push_back({std::move(ended), std::nullopt});
   return plan;
+}
+
+void add_backlogs(std::vector<PreviewedLink>& links,
+                  const std::vector<inspect::FederationLink>& listed) {
+  std::map<std::string, std::optional<std::uint64_t>> backlogs;  // by id
+  for (const inspect::FederationLink& link : listed)
+    backlogs[link.id] = link.backlog;
+  for (PreviewedLink& link : links)
+    link.backlog = backlogs[link.ended.spec.id()];
 }
 
 // Two nodes answer for a queue if one has not noticed that it was deposed. The higher loss counts.
@@ -208,8 +228,25 @@ json::object previewed_queue_json(const PolicyChange& change, const PreviewedQue
   return row;
 }
 
-// If `accuracy` is "unknown", the numbers of messages omit the queues without an answer.
-json::object preview_totals(const PolicyChange& change, const std::vector<PreviewedQueue>& queues) {
+json::object previewed_link_json(const PreviewedLink& link) {
+  const auto& [spec, deletes_backlog] = link.ended;
+  const json::value backlog = link.backlog ? json::value(*link.backlog) : json::value();
+  return {{"name", spec.name},
+          {"type", spec.kind == federation::LinkKind::exchange ? "exchange link" : "queue link"},
+          {"upstream", spec.upstream_name},
+          {"change", "ends"},
+          {"policy_before", spec.policy},
+          {"deletes_backlog", deletes_backlog},
+          {"messages", backlog},
+          {"dropped", deletes_backlog ? backlog : json::value(0)},
+          {"accuracy", !deletes_backlog ? "exact"
+                       : link.backlog   ? "estimate"
+                                        : "unknown"}};
+}
+
+// If `accuracy` is "unknown", the numbers of messages omit the queues and links without an answer.
+json::object preview_totals(const PolicyChange& change, const PreviewPlan& plan) {
+  const std::vector<PreviewedQueue>& queues = plan.queues;
   std::uint64_t matched = 0, unknown = 0, dropped = 0, dead_lettered = 0, on_publish = 0;
   std::uint64_t expiring = 0, in_expiring = 0;
   bool is_estimate = false, is_upper_bound = false;
@@ -227,14 +264,25 @@ json::object preview_totals(const PolicyChange& change, const std::vector<Previe
     is_estimate |= one.forecast->is_estimate;
     is_upper_bound |= one.forecast->is_upper_bound;
   }
-  return {{"accuracy", unknown > 0      ? "unknown"
-                       : is_estimate    ? "estimate"
-                       : is_upper_bound ? "upper_bound"
-                                        : "exact"},
+  std::uint64_t backlogs = 0, unknown_backlogs = 0;
+  for (const PreviewedLink& link : plan.links) {
+    if (!link.ended.deletes_backlog) continue;
+    ++backlogs;
+    unknown_backlogs += link.backlog ? 0 : 1;
+    dropped += link.backlog.value_or(0);
+    is_estimate = true;
+  }
+  return {{"accuracy", unknown + unknown_backlogs > 0 ? "unknown"
+                       : is_estimate                  ? "estimate"
+                       : is_upper_bound               ? "upper_bound"
+                                                      : "exact"},
           {"matched_queues", matched},
           {"released_queues", queues.size() - matched},
           {"outranked_queues", change.outranked_queues()},
           {"unknown_queues", unknown},
+          {"ended_links", plan.links.size()},
+          {"deleted_backlogs", backlogs},
+          {"unknown_backlogs", unknown_backlogs},
           {"dropped", dropped},
           {"dead_lettered", dead_lettered},
           {"dropped_on_publish", on_publish},
@@ -243,8 +291,8 @@ json::object preview_totals(const PolicyChange& change, const std::vector<Previe
 }
 
 // The rows are serialized one by one, because 100,000 of them would be too large as JSON values.
-std::string preview_text(const PolicyChange& change, const std::vector<PreviewedQueue>& queues,
-                         std::size_t limit) {
+std::string preview_text(const PolicyChange& change, const PreviewPlan& plan, std::size_t limit) {
+  const std::vector<PreviewedQueue>& queues = plan.queues;
   json::array exchange_rows;
   const auto exchanges = change.exchanges();
   std::size_t matched = 0;
@@ -252,13 +300,16 @@ std::string preview_text(const PolicyChange& change, const std::vector<Previewed
     matched += change.is_changed_policy(one.after) ? 1 : 0;
     if (exchange_rows.size() < limit) exchange_rows.push_back(affected_json(change, one));
   }
-  json::object totals = preview_totals(change, queues);
+  json::object totals = preview_totals(change, plan);
   totals["matched_exchanges"] = matched;
   totals["released_exchanges"] = exchanges.size() - matched;
   std::string text = R"({"totals":)" + json::serialize(totals) + R"(,"exchanges":)" +
                      json::serialize(exchange_rows) + R"(,"queues":[)";
   for (std::size_t i = 0; i < std::min(limit, queues.size()); ++i)
     text.append(i == 0 ? "" : ",").append(json::serialize(previewed_queue_json(change, queues[i])));
+  text += R"(],"links":[)";
+  for (std::size_t i = 0; i < std::min(limit, plan.links.size()); ++i)
+    text.append(i == 0 ? "" : ",").append(json::serialize(previewed_link_json(plan.links[i])));
   return std::move(text) + "]}";
 }
 
@@ -281,13 +332,14 @@ awaitable<Response> answer_preview(Context& context, const Request& request,
   if (!plan.queues.empty())
     answers = co_await await_value<std::vector<queue::LimitForecast>>(
         [&](auto done) { context.forecast_limits(plan.by_limits, std::move(done)); });
+  if (!plan.links.empty()) add_backlogs(plan.links, co_await visible_links(context, request));
   service::log_audit(actor_of(request), action, "previewed, nothing was changed");
   co_return co_await aside(context.inspector, [&] {
     add_forecasts(plan.queues, std::move(answers));
     mark_dead_letter_targets(catalog, change, plan.queues);
     sort_by_loss(plan.queues);
     const auto repaired = request.wants_escaped_bytes() ? with_surrogate_escapes : as_utf8;
-    return Response{.text = repaired(preview_text(change, plan.queues, limit))};
+    return Response{.text = repaired(preview_text(change, plan, limit))};
   });
 }
 

@@ -28,12 +28,23 @@ interface AffectedQueue extends Affected {
   expires_in_ms: number | null;
 }
 
+interface EndedLink {
+  name: string;
+  upstream: string;
+  deletes_backlog: boolean;
+  dropped: number | null;
+}
+
 export interface Preview {
+  /** A node of an earlier version omits it. */
+  links?: EndedLink[];
   queues: AffectedQueue[];
   exchanges: Affected[];
   totals: { accuracy: Accuracy } & Record<
     | `${"matched" | "released"}_${"queues" | "exchanges"}`
     | `${"outranked" | "unknown" | "expiring"}_queues`
+    | "ended_links"
+    | "deleted_backlogs"
     | "dropped"
     | "dead_lettered"
     | "dropped_on_publish"
@@ -60,6 +71,8 @@ function losses({ totals }: Preview): string[] {
       `Streams drop ${messages(totals.dropped_on_publish)} when they are next published to.`,
     totals.expiring_queues &&
       `This deletes ${counted(totals.expiring_queues, "queue")} with ${counted(totals.messages_in_expiring_queues, "message")}, unless a client uses them in time.`,
+    totals.deleted_backlogs &&
+      `This deletes the messages that wait upstream for ${counted(totals.deleted_backlogs, "federation link")}.`,
     totals.unknown_queues &&
       `The loss is unknown for ${counted(totals.unknown_queues, "queue")}, whose leaders did not answer.`,
   ];
@@ -103,6 +116,17 @@ const exchangeColumns: Column<Affected>[] = [
   { label: "Policy", field: "change", render: changeOf },
 ];
 
+function backlogLossOf({ deletes_backlog, dropped }: EndedLink) {
+  if (!deletes_backlog) return "None";
+  return <strong>{dropped === null ? "Unknown" : `about ${formatCount(dropped)} dropped`}</strong>;
+}
+
+const linkColumns: Column<EndedLink>[] = [
+  { label: "Federation link that ends", field: "name" },
+  { label: "Upstream", field: "upstream" },
+  { label: "Loss", field: "dropped", render: backlogLossOf },
+];
+
 function Scope({ totals, isDeletion }: { totals: Preview["totals"]; isDeletion: boolean }) {
   const objects = (queues: number, exchanges: number) =>
     `${counted(queues, "queue")} and ${counted(exchanges, "exchange")}`;
@@ -118,12 +142,14 @@ function Scope({ totals, isDeletion }: { totals: Preview["totals"]; isDeletion: 
   );
 }
 
+const identity = ["name", "type", "upstream"];
+
 function Rows<Row>(props: { noun: string; rows: Row[]; all: number; columns: Column<Row>[] }) {
   const { noun, rows, all, columns } = props;
   if (rows.length === 0) return null;
   return (
     <div class="preview-rows">
-      <Table label={`affected ${noun}s`} columns={columns} rows={rows} identity={["name"]} />
+      <Table label={`affected ${noun}s`} columns={columns} rows={rows} identity={identity} />
       {all > rows.length && (
         <small>
           And {counted(all - rows.length, `more ${noun}`)}. warrenctl lists all with --dry-run.
@@ -144,7 +170,7 @@ export function Consent() {
 }
 
 export function PolicyPreview({ preview, isDeletion }: { preview: Preview; isDeletion: boolean }) {
-  const { totals, queues, exchanges } = preview;
+  const { totals, queues, exchanges, links = [] } = preview;
   return (
     <>
       <Scope totals={totals} isDeletion={isDeletion} />
@@ -159,6 +185,7 @@ export function PolicyPreview({ preview, isDeletion }: { preview: Preview; isDel
       {queues.some(({ limits }) => "message-ttl" in limits) && (
         <p class="muted">Messages that are already queued keep their time to live.</p>
       )}
+      <Rows noun="link" rows={links} all={totals.ended_links} columns={linkColumns} />
       <Rows
         noun="queue"
         rows={queues}
