@@ -105,6 +105,18 @@ class Site:
     def delete_policy(self, name: str) -> None:
         self.api.do("DELETE", self.path("policies", name))
 
+    def set_shovel(self, name: str, **keys: object) -> None:
+        """An end without a URI is this vhost."""
+        local = f"amqp:///{escaped(self.vhost)}"
+        value = {"src-uri": local, "dest-uri": local, "reconnect-delay": 0.2}
+        self.api.do("PUT", self.path("parameters/shovel", name),
+                    {"value": value | with_hyphens(keys)})
+
+    def wait_for_shovel(self, state: str = "running") -> Row:
+        return dict(wait_until(
+            lambda: next((row for row in self.api.get(self.path("shovels"))
+                          if row["state"] == state), None), what=f"a shovel that is {state}"))
+
     def links(self) -> list[Row]:
         return list(self.api.get(self.path("federation-links")))
 

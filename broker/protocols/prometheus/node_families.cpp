@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/catalog/backup_parameters.h"
+#include "broker/metrics/header_refusals.h"
 #include "broker/protocols/prometheus/families.h"
 
 namespace warren::prometheus {
@@ -208,6 +209,13 @@ void add_last_backup(Page& page, const catalog::Snapshot& catalog) {
              std::strtod(last->value.c_str(), nullptr));
 }
 
+void add_header_refusals(Page& page) {
+  if (page.begin_totals())
+    page.add({"warren_messages_refused_for_headers_total", Type::counter,
+              "Messages that were not stored because of a header that only Warren interprets"},
+             static_cast<double>(metrics::header_refusals().load()));
+}
+
 void add_cluster(Page& page, const catalog::Snapshot& catalog) {
   if (page.begin_family("vhost_status", "cluster_"))
     page.add_samples({"rabbitmq_vhost_status", gauge, "Always 1 for each virtual host"},
@@ -234,6 +242,7 @@ void add_node_families(Page& page, const Readings& readings) {
   add_process(page, readings.node);
   add_health(page, readings.node);
   add_last_backup(page, *readings.catalog);
+  add_header_refusals(page);
   if (page.scrape().view == View::detailed) add_cluster(page, *readings.catalog);
   // RabbitMQ's other kinds of memory are specific to the Erlang VM.
   if (page.scrape().view != View::memory_breakdown) return;

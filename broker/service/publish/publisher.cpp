@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 #include "broker/base/mqtt_slice.h"
+#include "broker/service/publish/extension_headers.h"
 #include "broker/service/publish/prepared.h"
 #include "broker/service/publish/publisher_sequence.h"
 #include "broker/service/publish/sequence_guard.h"
@@ -36,6 +37,13 @@ bool wants_pieces(const Upload& upload) {
 SequenceGuard::Numbered numbered(const Message& message) {
   return {sequence_of(message.properties).value_or(queue::PublisherSequence()), message.exchange,
           message.routing_key};
+}
+
+// Each new scan of a message's properties must pass through this.
+Message as_published_by(const Client& client, Sender& sender, const Message& message) {
+  const bool is_data = may_have_extension_headers(message.properties) &&
+                       sender.sequence_guard().is_exempt([&] { return is_forwarder(client); });
+  return is_data ? with_headers_as_data(message) : message;
 }
 
 }  // namespace
@@ -169,11 +177,13 @@ Result<void> Publisher::intercepted(const Message& message, Accept accept) {
         "the message's native slice has the format of a batch, which a message cannot have");
   ReactorContext& context = client_.context();
   if (!context.interceptor().changes_publishes()) [[likely]]
-    return accept(message);
+    return may_have_extension_headers(message.properties)
+               ? accept(as_published_by(client_, sender_, message))
+               : accept(message);
   const Result<Message> changed =
       context.interceptor().on_publish(message, context.reactor().wall_ms());
   if (!changed) return std::unexpected(changed.error());
-  return accept(*changed);
+  return accept(as_published_by(client_, sender_, *changed));
 }
 
 Result<void> Publisher::publish(const Message& message, PublishTag tag,
@@ -309,6 +319,10 @@ Result<void> Publisher::send(const Message& message, PublishTag tag, const Desti
     if (auto admitted = sender_.sequence_guard().admit(numbered(message), enlistment ? 0 : tag);
         !admitted)
       return admitted;
+  if (message.properties.has_preparation && (upload != nullptr || !message.body.empty()) &&
+      preparation_of(message.properties).value_or(queue::Preparation()).step ==
+          queue::PrepareStep::roll_back)
+    report_header_refusal(client_, "x-rollback-id makes it a rollback, whose body is ignored");
   if (transactor_.is_selected()) return transactor_.keep(message, to, upload);
   if (enlistment) {
     enlistment->transaction().keep(sender_, message, to, upload, enlistment->queue_need());
@@ -368,7 +382,8 @@ void Publisher::end_wait(const WaitingPublish& publish) {
 }
 
 Result<void> Publisher::route_late(const WaitingPublish& publish) {
-  const Message message = message_of(publish.content, publish.mandatory);
+  const Message message =
+      as_published_by(client_, sender_, message_of(publish.content, publish.mandatory));
   if (publish.pieces.empty()) return route_whole(message, publish.tag, publish.enlistment);
   const Result<Upload> upload =
       route_upload(message, publish.tag, publish.pieces, publish.enlistment);
@@ -379,9 +394,9 @@ Result<void> Publisher::route_late(const WaitingPublish& publish) {
 // The message stays unrouted after an error.
 Result<void> Publisher::route_unrouted() {
   auto head = std::exchange(unrouted_, nullptr);
-  if (auto begun = begin_upload(message_of(head->content, head->mandatory), head->tag, head->pieces,
-                                head->enlistment);
-      !begun) {
+  const Message message =
+      as_published_by(client_, sender_, message_of(head->content, head->mandatory));
+  if (auto begun = begin_upload(message, head->tag, head->pieces, head->enlistment); !begun) {
     unrouted_ = std::move(head);
     return begun;
   }

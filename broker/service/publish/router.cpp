@@ -4,11 +4,21 @@
 #include "broker/base/mqtt_slice.h"
 #include "broker/catalog/names.h"
 #include "broker/service/publish/direct_enqueue.h"
+#include "broker/service/publish/extension_headers.h"
 #include "broker/service/publish/message_headers.h"
 #include "broker/service/publish/prepared.h"
 #include "broker/service/publish/publisher_sequence.h"
 
 namespace warren::service {
+
+namespace {
+
+std::unexpected<Error> refuse_for_header(const Client& client, const Error& error) {
+  report_header_refusal(client, error.text);
+  return std::unexpected(error);
+}
+
+}  // namespace
 
 Result<void> Router::route(const Message& message) {
   Login& login = client_.login();
@@ -43,7 +53,7 @@ Result<void> Router::route(const Message& message) {
   }
   if (auto good = check_properties(message.properties); !good) return good;
   const Result<Delay> delay = delay_of(message, catalog, login.vhost());
-  if (!delay) return std::unexpected(delay.error());
+  if (!delay) return refuse_for_header(client_, delay.error());
   to_.delay = *delay;
   to_.found = reaches_queue_ || is_filtered_ || !to_.replies.empty();
   stats_.routed(message, to_.found);
@@ -112,9 +122,10 @@ void Router::sort_into_groups(const catalog::Snapshot& catalog) {
 Result<void> Router::check_properties(const amqp::PropertyScan& properties) {
   if (properties.has_preparation) {
     const Result<queue::Preparation> preparation = preparation_of(properties);
-    if (!preparation) return std::unexpected(preparation.error());
+    if (!preparation) return refuse_for_header(client_, preparation.error());
     if (!to_.replies.empty())
-      return fail(ReplyCode::precondition_failed, "a direct reply cannot be prepared");
+      return refuse_for_header(
+          client_, {ReplyCode::precondition_failed, "a direct reply cannot be prepared"});
     // The queue's query needs the permission that the publisher would need to send it.
     if (preparation->asks)
       if (auto allowed = client_.login().may(Access::write, Resource::exchange, ""); !allowed)
@@ -128,7 +139,8 @@ Result<void> Router::check_properties(const amqp::PropertyScan& properties) {
   if (const auto mode = properties.delivery_mode; mode && (*mode < 1 || *mode > 2))
     return fail(ReplyCode::precondition_failed,
                 fmt::format("invalid message: {{delivery_mode_unknown,{}}}", *mode));
-  if (auto sequence = sequence_of(properties); !sequence) return std::unexpected(sequence.error());
+  if (auto sequence = sequence_of(properties); !sequence)
+    return refuse_for_header(client_, sequence.error());
   return {};
 }
 

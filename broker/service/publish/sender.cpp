@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 #include "broker/service/publish/direct_enqueue.h"
+#include "broker/service/publish/extension_headers.h"
 #include "broker/service/publish/message_headers.h"
 #include "broker/service/publish/prepared.h"
 #include "broker/service/publish/publisher_sequence.h"
@@ -21,6 +22,7 @@ namespace {
 
 // What a waiting reply takes in memory beside its properties and body.
 constexpr std::size_t reply_overhead = 512;
+constexpr std::string_view unknown_commit_reason = "its x-commit-id names no prepared message";
 constexpr catalog::Level native_slices_level{3};
 
 // A client that republishes a message unchanged must not delay, prepare or number it again. Returns
@@ -106,7 +108,7 @@ void Sender::send(const Message& message, PublishTag tag, const Destinations& to
   if (message.mandatory && !to.found)
     give_back(make_content(message, message.raw_properties), pieces);
   // No queue has the prepared message that it would commit.
-  if (to.empty() && commits(message.properties)) return count(tag, ConfirmTracker::Vote::no);
+  if (to.empty() && commits(message.properties)) return count(tag, ConfirmTracker::Vote::abstain);
   if (to.empty())
     return count(tag, to.found ? ConfirmTracker::Vote::yes : ConfirmTracker::Vote::gone);
   CommandBatch& batch = client_.batch();
@@ -223,11 +225,16 @@ void Sender::rest() {
 }
 
 void Sender::count(PublishTag tag, ConfirmTracker::Vote vote) {
+  // Without a tag the votes are not combined, so each group's refusal is reported.
+  const bool is_unknown_commit = vote == ConfirmTracker::Vote::abstain;
+  if (tag == 0 && is_unknown_commit) report_header_refusal(client_, unknown_commit_reason);
   if (tag == 0) return;
   if (sequence_guard_ && vote == ConfirmTracker::Vote::unknown) sequence_guard_->on_timed_out(tag);
   if (const std::optional<PublishResult> result = confirm_tracker_.count(tag, vote)) {
     if (sequence_guard_) sequence_guard_->on_answered(tag);
     client_.work_budget().touch();
+    if (is_unknown_commit && *result == PublishResult::refused)
+      report_header_refusal(client_, unknown_commit_reason);
     if (is_confirmed(*result)) sequencer_.stats().confirmed();
     sink_.on_published(tag, *result);
   }

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <tuple>
@@ -27,6 +28,13 @@ class SequenceGuard {
     std::string_view exchange, routing_key;  // a publisher may count for each queue separately
   };
   static Error refusal();
+
+  // Whether the channel's client forwards messages, whose numbers are only data. `find` is called
+  // once.
+  bool is_exempt(const auto& find) {
+    if (!is_exempt_) is_exempt_ = find();
+    return *is_exempt_;
+  }
 
   // Call it before the message is sent. Error: 541, a lower number is lost. REQUIRES: tags rise, or
   // are 0.
@@ -57,6 +65,7 @@ class SequenceGuard {
 
   Fifo<Sent> sent_;  // by tag
   std::set<Number> in_doubt_, lost_;
+  std::optional<bool> is_exempt_;
   bool doubts_all_ = false, has_lost_all_ = false;
 };
 
