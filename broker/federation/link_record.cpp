@@ -63,7 +63,8 @@ std::optional<LinkRecord> LinkRecord::read(std::string_view text) {
                     .upstream_exchange = unescaped_at(given, "upstream_exchange"),
                     .keeps_resources = json_util::flag_at(given, "keeps_resources"),
                     .upstream_cluster = unescaped_at(given, "upstream_cluster"),
-                    .queue = unescaped_at(given, "queue")};
+                    .queue = unescaped_at(given, "queue"),
+                    .cleanup_error = unescaped_at(given, "cleanup_error")};
   for (const boost::json::value& uri : json_util::items_at(given, "uris"))
     if (const auto* string = uri.if_string()) record.uris.emplace_back(*string);
   if (record.link_key.empty() || record.uris.empty()) return std::nullopt;
@@ -72,8 +73,7 @@ std::optional<LinkRecord> LinkRecord::read(std::string_view text) {
 
 std::string LinkRecord::text() const {
   using amqp_client::escaped;
-  return boost::json::serialize(
-      boost::json::object{{"link", link_key},
+  boost::json::object out{{"link", link_key},
                           {"cluster", escaped(cluster_name)},
                           {"vhost", escaped(vhost)},
                           {"exchange", escaped(exchange)},
@@ -82,7 +82,9 @@ std::string LinkRecord::text() const {
                           {"uris", boost::json::array(uris.begin(), uris.end())},
                           {"keeps_resources", keeps_resources},
                           {"upstream_cluster", escaped(upstream_cluster)},
-                          {"queue", escaped(queue)}});
+                          {"queue", escaped(queue)}};
+  if (!cleanup_error.empty()) out["cleanup_error"] = escaped(cleanup_error);
+  return boost::json::serialize(out);
 }
 
 std::string LinkRecord::name() const {

@@ -26,6 +26,8 @@ struct LinkRecord {
   std::string upstream_cluster;  // the name that the upstream reported
   std::string queue;             // the upstream queue
 
+  std::string cleanup_error;  // why deleting that queue keeps failing
+
   // The record of a link that has not declared anything.
   static LinkRecord of(const LinkSpec& spec, std::string cluster_name);
   static std::optional<LinkRecord> read(std::string_view text);

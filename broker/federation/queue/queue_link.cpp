@@ -58,6 +58,7 @@ class QueueTransfer {
     shovel::Outcome<> done =
         co_await engine_.open(route.upstream, route.downstream, runner_.connection_name());
     if (done) done = co_await declare_upstream();
+    if (done && !demand_->wants_messages()) done = co_await check_read_permission();
     if (done) {
       intake_ = Intake::accepts;
       heard_at_ = shovel::Clock::now();
@@ -90,6 +91,21 @@ class QueueTransfer {
       co_return shovel::fault("the upstream's queue is missing, and cannot be declared: {}",
                               created.error());
     runner_.set_backlog(created->message_count);
+    co_return shovel::Outcome<>();
+  }
+
+  // An idle link has no consumer, and a real one would take messages. Brokers check the permission
+  // before the arguments, so this one is refused with either 403 or 406.
+  boost::asio::awaitable<shovel::Outcome<>> check_read_permission() {
+    shovel::Channel& upstream = engine_.source();
+    const shovel::Outcome<> started =
+        co_await upstream.subscribe({.queue = runner_.spec().source,
+                                     .arguments = {{"x-priority", "permission check"}},
+                                     .prefetch = 1});
+    if (!started && upstream.inbox().code != 406)
+      co_return shovel::fault("the upstream: {}", started.error());
+    if (const shovel::Outcome<> reopened = co_await upstream.reopen(); !reopened)
+      co_return shovel::fault("the upstream: {}", reopened.error());
     co_return shovel::Outcome<>();
   }
 

@@ -1,5 +1,6 @@
 #include "broker/node/jobs/link_listing.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -20,6 +21,10 @@ inspect::FederationLink link_row(const federation::LinkSpec& spec, std::string n
   }
   if (status.uri.empty() && !upstream.uris.empty())
     status.uri = federation::shown_uri(upstream.uris.front());
+  const bool is_connected = status.state == federation::LinkState::running ||
+                            status.state == federation::LinkState::blocked;
+  if (!is_connected && std::ranges::any_of(upstream.uris, federation::may_show_password))
+    status.uri.clear();
   return {.id = spec.id(),
           .vhost = spec.vhost,
           .type = is_exchange ? "exchange" : "queue",

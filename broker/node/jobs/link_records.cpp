@@ -135,6 +135,8 @@ void LinkRecords::on_attempt_ended(const federation::LinkRecord& record, const s
     if (cleanup.delay == Milliseconds(0))
       runtime::log_warning("no federation link uses {}. Deleting it failed, and is retried: {}",
                            subject, outcome.error());
+    // The first attempt may come before the upstream has noticed the end of the link.
+    if (cleanup.delay != Milliseconds(0)) store_error(name, outcome.error());
     cleanup.delay = std::clamp(cleanup.delay * 2, first_cleanup_delay, longest_cleanup_delay);
     cleanup.due = reactor_.now() + cleanup.delay;
     cleanup.attempt = 0;
@@ -144,6 +146,15 @@ void LinkRecords::on_attempt_ended(const federation::LinkRecord& record, const s
   cleanups_.erase(name);
   cleaned_.insert(name);
   to_review_.insert(name);
+}
+
+// Every node can then report it.
+void LinkRecords::store_error(const std::string& name, const std::string& error) {
+  const auto* stored = parameters_.find({"", catalog::internal_component, name});
+  auto record = stored != nullptr ? federation::LinkRecord::read(stored->value) : std::nullopt;
+  if (!record || std::exchange(record->cleanup_error, error) == error) return;
+  writer_.write(name, catalog::PutParameter{"", catalog::internal_component, name, record->text(),
+                                            stored->value});
 }
 
 boost::asio::awaitable<shovel::Outcome<>> LinkRecords::save(std::weak_ptr<LinkRecords> weak,

@@ -48,6 +48,7 @@ class LinkRecords : public std::enable_shared_from_this<LinkRecords> {
   static boost::asio::awaitable<void> run_cleanup(std::weak_ptr<LinkRecords> weak, std::string name,
                                                   std::uint64_t attempt,
                                                   federation::LinkContext context);
+  void store_error(const std::string& name, const std::string& error);
   bool is_current(const std::string& name, std::uint64_t attempt) const;
   void on_attempt_ended(const federation::LinkRecord& record, const std::string& name,
                         const shovel::Outcome<>& outcome);

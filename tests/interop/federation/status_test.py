@@ -216,3 +216,42 @@ def test_a_link_that_transfers_a_long_backlog_is_behind(cluster: Cluster, up: Si
             cluster, "warren_federation_behind_messages", vhost=down.vhost) >= 10_000
 
     wait_until(is_reported_while_consuming, interval=0.1)
+
+
+@pytest.mark.parametrize("broker", ["up", "rabbit_site"])
+def test_an_idle_link_without_read_permission_has_an_error(request: pytest.FixtureRequest,
+                                                           down: Site, broker: str) -> None:
+    upstream: Site = request.getfixturevalue(broker)
+    for site in (upstream, down):
+        site.channel.queue_declare("jobs", durable=True)
+    upstream.publish("", "jobs", b"waits")
+    path, rights = upstream.path("permissions", "guest"), {"configure": ".*", "write": ".*"}
+    upstream.api.do("PUT", path, rights | {"read": "^$"})
+    down.set_upstream("london", upstream)
+    down.set_policy("federate", "^jobs$")
+    assert "ACCESS_REFUSED" in down.wait_for_links(status="error")[0]["error"]
+    upstream.api.do("PUT", path, rights | {"read": ".*"})
+    down.wait_for_links()
+    assert not upstream.connect().channel().basic_get("jobs")[0].redelivered
+
+
+def test_the_tail_of_an_unescaped_password_is_not_shown(cluster: Cluster, up: Site,
+                                                        down: Site) -> None:
+    down.set_upstream("london", f"amqp://guest:guest@127.0.0.1:{up.port}/hush@127.0.0.1")
+    down.set_policy("federate", "^amq.topic$")
+    [link] = down.wait_for_links(status="error")
+    assert "%40" in link["error"] and "hush" not in json.dumps(link)
+    log = cluster.log(cluster.number_of(link["node"]))
+    assert not [line for line in log.splitlines() if "federation link" in line and "hush" in line]
+
+
+def test_a_failing_cleanup_is_a_finding(up: Site, down: Site) -> None:
+    federate_events(up, down)
+    [queue] = up.names("queues")
+    up.channel.basic_consume(queue, lambda *_: None)
+    down.delete_upstream("london")
+    wait_until(lambda: any("still has a consumer" in row["summary"] and queue in row["summary"]
+                           for row in problems(down, "federation_down")), what="the finding")
+    up.close()
+    wait_until(lambda: not up.names("queues") and not problems(down, "federation_down"),
+               what="the cleanup")

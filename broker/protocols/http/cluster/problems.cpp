@@ -1,16 +1,22 @@
 // /api/warren/problems: what is wrong now, as far as the user may see it.
 #include "broker/inspect/problems.h"
 
+#include <fmt/format.h>
+
 #include <array>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "broker/catalog/commands/metadata_commands.h"
 #include "broker/config/host_name.h"
 #include "broker/config/pod_name.h"
 #include "broker/config/settings.h"
 #include "broker/config/values.h"
+#include "broker/federation/link_record.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/federation_links.h"
 #include "broker/protocols/http/awaitables.h"
@@ -103,11 +109,40 @@ awaitable<inspect::Observations> observe(Context& context, const Request& reques
   co_return observed;
 }
 
+// One finding for each upstream. Its vhost may have been deleted.
+void add_failing_cleanups(const catalog::Snapshot& catalog, const Request& request,
+                          std::vector<inspect::Problem>& problems) {
+  using federation::LinkRecord;
+  std::map<std::pair<std::string, std::string>, std::vector<LinkRecord>> by_upstream;
+  for (const catalog::ParameterInfo* one : catalog.parameters().all()) {
+    if (one->component != catalog::internal_component || !one->name.starts_with(LinkRecord::prefix))
+      continue;
+    const auto record = LinkRecord::read(one->value);
+    if (record && !record->cleanup_error.empty() &&
+        (request.is_administrator() || may_look_into(catalog, request, record->vhost)))
+      by_upstream[{record->vhost, record->upstream_name}].push_back(*record);
+  }
+  for (const auto& [upstream, records] : by_upstream) {
+    const LinkRecord& first = records.front();
+    problems.push_back(
+        {.kind = "federation_down",
+         .summary = fmt::format("Queues of removed links at upstream '{}' of vhost '{}' cannot be "
+                                "deleted, and may keep growing: {}, such as '{}': {}.",
+                                first.upstream_name, first.vhost, records.size(), first.queue,
+                                first.cleanup_error),
+         .action =
+             "Correct the cause, or delete them at the upstream. The attempts end after a week.",
+         .vhost = first.vhost});
+  }
+}
+
 // Like the health checks, it tells every user about outages. Only monitors see a node's figures.
 awaitable<Response> get_problems(Context& context, Request request) {
   std::vector<inspect::Problem> problems = find_problems(co_await observe(context, request));
   for (inspect::Problem& problem : co_await kafka_group_problems(context, request))
     problems.push_back(std::move(problem));
+  if (const auto catalog = context.catalog(); catalog && request.is_monitor())
+    add_failing_cleanups(*catalog, request, problems);
   co_await add_invalid_objects(context, request, problems);
   json::array rows;
   for (const inspect::Problem& problem : problems) {

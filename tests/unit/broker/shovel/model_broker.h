@@ -177,6 +177,11 @@ class ModelBroker {
     } else if (const auto* declare = std::get_if<amqp::QueueDeclare>(&method)) {
       const auto ready = static_cast<std::uint32_t>(queues[declare->queue].ready.size());
       answer(amqp::QueueDeclareOk{declare->queue, ready, 0});
+    } else if (const auto* deletion = std::get_if<amqp::QueueDelete>(&method)) {
+      queues.erase(deletion->queue);
+      answer(amqp::QueueDeleteOk{});
+    } else if (std::holds_alternative<amqp::ExchangeDelete>(method)) {
+      answer(amqp::ExchangeDeleteOk{});
     } else if (const auto* consume = std::get_if<amqp::BasicConsume>(&method)) {
       subscribe(peer, number, *consume);
     } else if (const auto* cancel = std::get_if<amqp::BasicCancel>(&method)) {
