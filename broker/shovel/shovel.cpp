@@ -7,6 +7,7 @@
 #include "broker/runtime/log.h"
 #include "broker/shovel/certificate_files.h"
 #include "broker/shovel/declarations.h"
+#include "broker/shovel/stream_cursor.h"
 #include "broker/shovel/transfer_engine.h"
 
 namespace warren::shovel {
@@ -41,11 +42,6 @@ asio::awaitable<Outcome<>> check_exchange(Channel& channel, std::string exchange
   co_return co_await channel.reopen();
 }
 
-bool is_from_stream(const Message& message) {
-  return amqp::headers_of(amqp::scan_properties(message.properties).value())
-      .contains("x-stream-offset");
-}
-
 // Binds an exclusive queue to the source exchange, and returns the queue's name.
 asio::awaitable<Outcome<std::string>> bind_temporary_queue(Channel& channel, const Endpoint& end) {
   const auto created =
@@ -71,14 +67,13 @@ void describe(json::object& row, const std::string& side, const Endpoint& end, c
 class Shovel::Impl {
  public:
   Impl(const asio::any_io_executor& executor, Identity identity, Definition definition,
-       LocalBroker local, std::shared_ptr<Budget> budget)
+       LocalBroker local, std::shared_ptr<StreamPosition> position)
       : identity_(std::move(identity)),
         definition_(std::move(definition)),
-        add_local_account_(std::move(local.add_account)),
-        certificate_directory_(std::move(local.certificate_directory)),
-        budget_(std::move(budget)),
-        engine_(executor, budget_, std::move(local.connect),
+        local_(std::move(local)),
+        engine_(executor, local_.budget, local_.connect,
                 {definition_.source.address, definition_.destination.address}),
+        cursor_(definition_, engine_, std::move(position), identity_.label()),
         remaining_(definition_.delete_after) {}
 
   static asio::awaitable<void> run(std::shared_ptr<Impl> self) {
@@ -101,6 +96,7 @@ class Shovel::Impl {
 
   // Each attempt measures the queue's length again.
   std::optional<std::uint64_t> remaining() const {
+    if (cursor_.remaining()) return std::nullopt;
     if (finished_) return 0;
     return definition_.delete_after_queue_length ? std::nullopt : remaining_;
   }
@@ -113,6 +109,7 @@ class Shovel::Impl {
                      {"remaining_unacked", "unlimited"},
                      {"state", reason_.empty() ? "starting" : "terminated"}};
     if (remaining_) row["remaining"] = row["remaining_unacked"] = *remaining_;
+    if (const auto offset = cursor_.confirmed_offset()) row["src_stream_offset"] = *offset;
     if (!reason_.empty()) row["reason"] = reason_;
     if (!running_) return row;
     if (const std::string& problem = engine_.source_end().inbox().problem; !problem.empty())
@@ -134,7 +131,17 @@ class Shovel::Impl {
 
   Outcome<Uri> address_of(const Endpoint& end) const {
     const Uri& uri = uri_of(end);
-    return uri.host.empty() ? add_local_account_(uri) : with_files_in(certificate_directory_, uri);
+    return uri.host.empty() ? local_.add_account(uri)
+                            : with_files_in(local_.certificate_directory, uri);
+  }
+
+  std::optional<bool> is_stream(const std::string& queue) const {
+    const Endpoint& source = definition_.source;
+    if (source.exchange) return false;
+    if (const Uri& uri = uri_of(source); uri.host.empty() && !source.address)
+      return local_.is_stream(uri.vhost.value_or("/"), queue);
+    if (source.queue_arguments.as_string("x-queue-type") == "stream") return true;
+    return std::nullopt;
   }
 
   void fail(const std::string& reason) {
@@ -176,7 +183,7 @@ class Shovel::Impl {
   // Returns false if the shovel was stopped.
   asio::awaitable<bool> await_memory() {
     const auto warn_at = Clock::now() + start_warning_delay;
-    while (!engine_.is_stopping() && budget_->starts_allowed == 0) {
+    while (!engine_.is_stopping() && local_.budget->starts_allowed == 0) {
       if (Clock::now() > warn_at)
         fail(
             "it waits for memory that other shovels use for their backlogs. Raise the memory "
@@ -184,7 +191,7 @@ class Shovel::Impl {
       co_await engine_.event().wait(Clock::now() + start_poll_interval);
     }
     if (engine_.is_stopping()) co_return false;
-    --budget_->starts_allowed;
+    --local_.budget->starts_allowed;
     co_return true;
   }
 
@@ -260,6 +267,10 @@ class Shovel::Impl {
       co_return opened;
     const Outcome<std::string> queue = co_await declare();
     if (!queue) co_return std::unexpected(queue.error());
+    if (auto opened = co_await cursor_.open(*queue, is_stream(*queue)); !opened) co_return opened;
+    // A static shovel that has finished counts again after its node's restart.
+    if (const auto left = cursor_.remaining(); left && (*left > 0 || !identity_.vhost.empty()))
+      remaining_ = left;
     if (remaining_ != 0u && lost_source_while_stalled_) {
       // A broker disconnects a stalled consumer and counts a delivery for every message that it
       // held. Transfer the next window one by one, so that another stall affects only one message.
@@ -280,9 +291,9 @@ class Shovel::Impl {
     const Outcome<TransferResult> result = co_await engine_.transfer(std::move(request));
     running_ = false;
     const bool was_stalled = !reason_.empty() || engine_.destination_end().is_blocked();
-    // Streams are excluded, because a new consumer would not continue at the same offset.
+    // Streams are excluded, because they count no deliveries.
     if (!result && was_stalled && result.error().starts_with("the source"))
-      lost_source_while_stalled_ = !definition_.source.exchange && reads_stream_ == false;
+      lost_source_while_stalled_ = !definition_.source.exchange && cursor_.is_stream() == false;
     co_return without_value(result);
   }
 
@@ -290,14 +301,14 @@ class Shovel::Impl {
     const Forwarding forwarding(identity_, definition_, uri_of(definition_.source),
                                 uri_of(definition_.destination));
     return {.queue = queue,
-            .arguments = definition_.consumer_arguments,
+            .arguments = cursor_.consumer_arguments(),
             .window = definition_.prefetch,
             .limit = remaining_,
             .mandatory = definition_.destination.queue.has_value(),
             .may_fan_out = may_fan_out(),
             .address =
                 [this, forwarding](Message& message) {
-                  if (!reads_stream_) reads_stream_ = is_from_stream(message);
+                  cursor_.on_published(message);
                   forwarding.apply(message, std::chrono::system_clock::now());
                   return true;
                 },
@@ -306,30 +317,30 @@ class Shovel::Impl {
                   forwarded_ += more;
                   if (remaining_) *remaining_ -= more;
                 },
+            .on_confirmed_in_order =
+                [this](std::uint64_t count) { cursor_.on_confirmed(count, remaining_); },
             .on_full = std::bind_front(&Impl::on_full, this),
             .reconnect = std::bind_front(&Impl::reconnect, this)};
   }
 
   const Identity identity_;
   const Definition definition_;
-  const std::function<Outcome<Uri>(Uri)> add_local_account_;
-  const std::string certificate_directory_;
-  const std::shared_ptr<Budget> budget_;
+  const LocalBroker local_;
   TransferEngine engine_;
+  StreamCursor cursor_;
   std::optional<std::uint64_t> remaining_;
   std::uint64_t forwarded_ = 0;
   std::size_t failures_ = 0;
   std::string reason_;  // why the shovel is stalled
   std::time_t since_ = std::time(nullptr);
   Clock::time_point next_full_warning_;
-  std::optional<bool> reads_stream_;  // known from the first message
   bool running_ = false, finished_ = false, lost_source_while_stalled_ = false;
 };
 
 Shovel::Shovel(const asio::any_io_executor& executor, Identity identity, Definition definition,
-               LocalBroker local, std::shared_ptr<Budget> budget)
+               LocalBroker local, std::shared_ptr<StreamPosition> position)
     : impl_(std::make_shared<Impl>(executor, std::move(identity), std::move(definition),
-                                   std::move(local), std::move(budget))) {}
+                                   std::move(local), std::move(position))) {}
 
 asio::awaitable<void> Shovel::run() {
   return Impl::run(impl_);

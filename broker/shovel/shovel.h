@@ -13,6 +13,7 @@
 
 #include "broker/shovel/channel.h"
 #include "broker/shovel/forwarding.h"
+#include "broker/shovel/stream_position.h"
 
 namespace warren::shovel {
 
@@ -23,11 +24,14 @@ class Shovel {
     std::function<Outcome<Uri>(Uri)> add_account;  // unless the URI has a password
     ConnectInProcess connect;
     std::string certificate_directory;  // see certificate_files.h
+    std::function<bool(const std::string& vhost, const std::string& queue)> is_stream;
+    std::shared_ptr<Budget> budget;  // shared by all shovels of this thread
   };
 
-  // `budget` is shared by all shovels of this thread.
+  // If the source is a stream, the shovel continues at `position`, and advances it until it is
+  // destroyed.
   Shovel(const boost::asio::any_io_executor& executor, Identity identity, Definition definition,
-         LocalBroker local, std::shared_ptr<Budget> budget);
+         LocalBroker local, std::shared_ptr<StreamPosition> position);
   Shovel(Shovel&&) noexcept = default;
   // Stops immediately. The source requeues the unacknowledged messages.
   ~Shovel();
@@ -38,7 +42,8 @@ class Shovel {
   // The shovel has transferred what `src-delete-after` specifies, and should be deleted.
   bool is_finished() const;
   // The number of messages that a new instance must transfer to finish this one's work. None if
-  // there is no limit, or if the limit is the queue's length and has not been reached.
+  // there is no limit, if the limit is the queue's length and has not been reached, or if the
+  // stream position has the number.
   std::optional<std::uint64_t> remaining() const;
   // The shovel's fields in a row of GET /api/shovels.
   boost::json::object status() const;

@@ -86,6 +86,8 @@ struct TransferRequest {
   // Optional. Called when all messages up to this one are confirmed, before they are acknowledged.
   std::function<Outcome<>(const Message&)> save_position;
   std::function<void(std::uint64_t)> on_transferred;  // the number of newly transferred messages
+  // Optional. Follows `on_transferred`, unless an earlier message is still unconfirmed.
+  std::function<void(std::uint64_t)> on_confirmed_in_order;
   // Optional. Gets the number of ready messages in the source queue, at the start and then every
   // five seconds, also without a consumer. REQUIRES: an AMQP 0-9-1 source, and no limit.
   std::function<void(std::uint64_t)> on_backlog;

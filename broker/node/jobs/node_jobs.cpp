@@ -5,6 +5,7 @@
 #include <future>
 
 #include "broker/auth/local_backend.h"
+#include "broker/catalog/arguments.h"
 #include "broker/catalog/backup_parameters.h"
 #include "broker/net/listener.h"
 #include "broker/node/backup/backup_chores.h"
@@ -72,9 +73,17 @@ shovel::ConnectInProcess in_process_connector(const NodeJobs::Parts& parts) {
       };
 }
 
-shovel::Shovel::LocalBroker local_broker_of(const NodeJobs::Parts& parts) {
+shovel::Shovel::LocalBroker local_broker_of(const NodeJobs::Parts& parts,
+                                            std::shared_ptr<shovel::Budget> budget) {
+  const auto is_stream = [&status = parts.node_status](const std::string& vhost,
+                                                       const std::string& name) {
+    const auto catalog = status.catalog();
+    const catalog::QueueInfo* queue = catalog->queue(vhost, name);
+    return queue != nullptr && catalog::is_stream(queue->arguments);
+  };
   return {std::bind_front(with_local_account, std::cref(parts.local_backend)),
-          in_process_connector(parts), parts.settings.tls.shovel_directory};
+          in_process_connector(parts), parts.settings.tls.shovel_directory, is_stream,
+          std::move(budget)};
 }
 
 void ask_for_demand(NodeDefinitions& definitions, runtime::Reactor& reactor, GroupId group,
@@ -129,9 +138,8 @@ class NodeJobs::Supervisor {
         memory_(parts.memory, service::Pool::shovels),
         pool_(std::make_shared<shovel::ConnectionPool>(reactor.io().get_executor(),
                                                        in_process_connector(parts))),
-        static_shovels_(reactor, settings_, status_.catalog()->cluster_name(),
-                        local_broker_of(parts), budget_),
-        shovels_(reactor, *writer_, local_broker_of(parts), budget_),
+        static_shovels_(reactor, settings_, *status_.catalog(), local_broker_of(parts, budget_)),
+        shovels_(reactor, *writer_, local_broker_of(parts, budget_)),
         links_({reactor, settings_, status_, parts.wire, *writer_},
                link_context_of(parts, reactor, budget_, pool_)) {
     board_.attach(&links_);
@@ -140,6 +148,8 @@ class NodeJobs::Supervisor {
 
   ~Supervisor() {
     board_.attach(nullptr);
+    static_shovels_.leave(*writer_);
+    shovels_.leave();
     links_.leave();
     pool_->close();
     budget_->is_paused = nullptr;

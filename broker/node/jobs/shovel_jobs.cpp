@@ -14,17 +14,43 @@ namespace {
 
 // Changes to counters alone are written rarely, because each write changes the catalog.
 constexpr Milliseconds shovel_counters_period{5000};
+// For the same reason, many busy shovels save their stream positions less often than at each poll.
+constexpr Milliseconds rest_per_saved_position{25};
 
 }  // namespace
 
 void ShovelJobs::poll(const catalog::Snapshot& catalog, const JobLease& lease) {
   follow(catalog.parameters());
   std::erase_if(running_, [&](const auto& one) { return !defined_.contains(one.first); });
+  std::erase_if(positions_, [&](const auto& one) { return !defined_.contains(one.first); });
+  follow_positions();
+  if (reactor_.now() >= next_save_) save_positions();
   for (const auto& [key, parameter] : defined_)
     supervise(catalog, lease, key);
   interrupted_.clear();  // each was resumed, is deleted, or has a new claim
   for (const std::string& key : claims_)
     if (!defined_.contains(key)) writer_.erase(key);
+  for (const std::string& key : stored_positions_)
+    if (!defined_.contains(key)) writer_.erase(shovel::position_name(key));
+}
+
+void ShovelJobs::follow_positions() {
+  for (auto& [key, position] : positions_)
+    if (position.follow(*writer_.catalog())) running_.erase(key);
+}
+
+void ShovelJobs::save_positions() {
+  next_save_ = reactor_.now();
+  for (auto& [key, position] : positions_) {
+    if (!position.is_saved()) next_save_ += rest_per_saved_position;
+    position.save(writer_);
+  }
+}
+
+void ShovelJobs::leave() {
+  running_.clear();
+  follow_positions();
+  save_positions();
 }
 
 // A shovel that began its count again would move too many messages before it is deleted.
@@ -47,6 +73,11 @@ void ShovelJobs::follow(const catalog::ParameterBook& parameters) {
                changed.name.starts_with(shovel::claim_prefix)) {
       claims_.erase(changed.name);
       if (is != nullptr) claims_.insert(changed.name);
+    } else if (changed.component == catalog::internal_component &&
+               changed.name.starts_with(shovel::position_name(shovel::claim_prefix))) {
+      const std::string key = changed.name.substr(shovel::position_prefix.size());
+      stored_positions_.erase(key);
+      if (is != nullptr) stored_positions_.insert(key);
     }
   });
   parameters_ = parameters;
@@ -66,6 +97,12 @@ void ShovelJobs::supervise(const catalog::Snapshot& catalog, const JobLease& lea
       next_step(claim, is_alive(catalog, claim.owner), lease.self, lease.is_drained);
   if (step != jobs::ClaimStep::run) {
     running_.erase(key);
+    if (step == jobs::ClaimStep::wait) positions_.erase(key);
+    // The next owner starts at the saved position.
+    if (const auto position = positions_.find(key); step == jobs::ClaimStep::release &&
+                                                    position != positions_.end() &&
+                                                    !position->second.is_saved())
+      return;
     if (step != jobs::ClaimStep::wait) note(step == jobs::ClaimStep::take ? own : jobs::Claim());
     return;
   }
@@ -104,10 +141,12 @@ ShovelJobs::Running* ShovelJobs::run(const catalog::Snapshot& catalog, const std
     definition->delete_after = before->second.remaining;
     definition->delete_after_queue_length = false;
   }
+  StoredPosition& position = positions_.try_emplace(key, key).first->second;
+  position.follow(*writer_.catalog());
   Running running{parameter.value,
                   shovel::Shovel(reactor_.io().get_executor(),
                                  {catalog.cluster_name(), parameter.vhost, parameter.name},
-                                 *std::move(definition), local_, budget_)};
+                                 *std::move(definition), local_, position.shared())};
   runtime::spawn(reactor_, key, running.shovel.run());
   return &running_.emplace(key, std::move(running)).first->second;
 }

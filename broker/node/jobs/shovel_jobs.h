@@ -4,12 +4,12 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 
 #include "broker/node/jobs/catalog_writer.h"
 #include "broker/node/jobs/job_lease.h"
+#include "broker/node/jobs/stored_position.h"
 #include "broker/runtime/reactor.h"
 #include "broker/shovel/shovel.h"
 
@@ -17,13 +17,14 @@ namespace warren {
 
 class ShovelJobs {
  public:
-  ShovelJobs(runtime::Reactor& reactor, CatalogWriter& writer, shovel::Shovel::LocalBroker local,
-             std::shared_ptr<shovel::Budget> budget)
-      : reactor_(reactor), writer_(writer), local_(std::move(local)), budget_(std::move(budget)) {}
+  ShovelJobs(runtime::Reactor& reactor, CatalogWriter& writer, shovel::Shovel::LocalBroker local)
+      : reactor_(reactor), writer_(writer), local_(std::move(local)) {}
 
   void poll(const catalog::Snapshot& catalog, const JobLease& lease);
   // Stops all shovels, because the node has lost its lease.
   void interrupt();
+  // Stops all shovels, and tries once to save their positions.
+  void leave();
 
  private:
   struct Running {
@@ -38,19 +39,22 @@ class ShovelJobs {
   };
 
   void follow(const catalog::ParameterBook& parameters);
+  void follow_positions();
+  void save_positions();
   void supervise(const catalog::Snapshot& catalog, const JobLease& lease, const std::string& key);
   Running* run(const catalog::Snapshot& catalog, const std::string& key);
 
   runtime::Reactor& reactor_;
   CatalogWriter& writer_;
   const shovel::Shovel::LocalBroker local_;
-  const std::shared_ptr<shovel::Budget> budget_;
   catalog::ParameterBook parameters_;  // of the last poll
   // The key of each is the name of the shovel's claim.
   std::map<std::string, catalog::ParameterInfo> defined_;
-  std::set<std::string> claims_;
+  std::set<std::string> claims_, stored_positions_;
+  std::map<std::string, StoredPosition> positions_;  // of this node's shovels
   std::map<std::string, Running> running_;
   std::map<std::string, Interrupted> interrupted_;
+  BootTime next_save_{0};
 };
 
 }  // namespace warren

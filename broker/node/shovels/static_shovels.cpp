@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
+#include <utility>
 
 #include "broker/catalog/level_4_features.h"
 #include "broker/jobs/claim.h"
@@ -26,16 +27,31 @@ boost::json::object static_status_of(const shovel::Shovel& shovel) {
 }  // namespace
 
 StaticShovels::StaticShovels(runtime::Reactor& reactor, const config::Settings& settings,
-                             const std::string& cluster_name, shovel::Shovel::LocalBroker local,
-                             const std::shared_ptr<shovel::Budget>& budget)
-    : reactor_(reactor), node_(settings.node_name) {
+                             const catalog::Snapshot& catalog, shovel::Shovel::LocalBroker local)
+    : reactor_(reactor), node_(settings.node_name), local_(std::move(local)) {
   // The operator wrote these URIs, so they may name any file.
-  local.certificate_directory = "/";
+  local_.certificate_directory = "/";
   for (const auto& [name, term] : settings.static_shovels) {
-    running_.push_back({shovel::static_claim_name(node_, name),
-                        shovel::Shovel(reactor.io().get_executor(), {cluster_name, "", name},
-                                       read_static_shovel(name, term).value(), local, budget)});
-    runtime::spawn(reactor, running_.back().key, running_.back().shovel.run());
+    const std::string key = shovel::static_claim_name(node_, name);
+    running_.push_back({key,
+                        {catalog.cluster_name(), "", name},
+                        read_static_shovel(name, term).value(),
+                        StoredPosition(key)});
+    running_.back().position.follow(catalog);
+    start(running_.back());
+  }
+}
+
+void StaticShovels::start(Running& running) {
+  running.shovel.emplace(reactor_.io().get_executor(), running.identity, running.definition, local_,
+                         running.position.shared());
+  runtime::spawn(reactor_, running.key, running.shovel->run());
+}
+
+void StaticShovels::leave(CatalogWriter& writer) {
+  for (Running& running : std::exchange(running_, {})) {
+    running.position.follow(*writer.catalog());
+    running.position.save(writer);
   }
 }
 
@@ -44,9 +60,11 @@ void StaticShovels::report(const catalog::Snapshot& catalog, const jobs::Owner& 
   if (!catalog.allows(catalog::static_shovels_level)) return;
   remove_outdated(catalog, writer);
   for (Running& running : running_) {
+    if (running.position.follow(*writer.catalog())) start(running);
+    running.position.save(writer);
     const auto* noted = catalog.parameters().find({"", catalog::internal_component, running.key});
     const jobs::Claim before = jobs::Claim::read(noted != nullptr ? noted->value : "");
-    const jobs::Claim now{self, false, static_status_of(running.shovel)};
+    const jobs::Claim now{self, false, static_status_of(running.shovel.value())};
     const bool has_same_state =
         before.owner == self &&
         json_util::text_at(before.status, "state") == json_util::text_at(now.status, "state");
@@ -71,7 +89,11 @@ void StaticShovels::remove_outdated(const catalog::Snapshot& catalog, CatalogWri
                                 : catalog.node(node) != nullptr;
     if (is_current) continue;
     checked_ = {};
-    writer.erase(noted->name);
+    // The status goes last, so that a failure is repeated.
+    const std::string position = shovel::position_name(noted->name);
+    const bool has_position =
+        catalog.parameters().find({"", catalog::internal_component, position}) != nullptr;
+    writer.erase(has_position ? position : noted->name);
   }
 }
 

@@ -3,7 +3,7 @@
 // NodeJobs; lives on its reactor.
 #pragma once
 
-#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +11,7 @@
 #include "broker/config/settings.h"
 #include "broker/jobs/owner.h"
 #include "broker/node/jobs/catalog_writer.h"
+#include "broker/node/jobs/stored_position.h"
 #include "broker/runtime/reactor.h"
 #include "broker/shovel/shovel.h"
 
@@ -20,23 +21,29 @@ class StaticShovels {
  public:
   // Starts the shovels. REQUIRES: check_static_shovels() accepts the settings.
   StaticShovels(runtime::Reactor& reactor, const config::Settings& settings,
-                const std::string& cluster_name, shovel::Shovel::LocalBroker local,
-                const std::shared_ptr<shovel::Budget>& budget);
+                const catalog::Snapshot& catalog, shovel::Shovel::LocalBroker local);
 
   // Writes each status that has changed, and deletes those of shovels and nodes that are gone.
   void report(const catalog::Snapshot& catalog, const jobs::Owner& self, CatalogWriter& writer);
+  // Stops all shovels, and tries once to save their positions.
+  void leave(CatalogWriter& writer);
 
  private:
   struct Running {
     std::string key;
-    shovel::Shovel shovel;
+    shovel::Identity identity;
+    shovel::Definition definition;
+    StoredPosition position;
+    std::optional<shovel::Shovel> shovel{};
     BootTime reported{0};
   };
 
+  void start(Running& running);
   void remove_outdated(const catalog::Snapshot& catalog, CatalogWriter& writer);
 
   runtime::Reactor& reactor_;
   const std::string node_;
+  shovel::Shovel::LocalBroker local_;
   std::vector<Running> running_;
   CatalogIndex checked_;  // the catalog index at which nothing was outdated
 };

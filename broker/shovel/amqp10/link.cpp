@@ -8,11 +8,12 @@ namespace warren::shovel {
 
 namespace {
 
-amqp_client::Amqp10Link::Options receiver_options(const Subscription& subscription) {
+amqp_client::Amqp10Link::Options receiver_options(const Subscription& subscription,
+                                                  const std::optional<std::string>& address) {
   amqp_client::Amqp10Link::Options options{
       .role = amqp10::Role::receiver,
-      .address = "/queues/" + amqp10::percent_encode(subscription.queue),
-      .drains = true};
+      .address = address.value_or("/queues/" + amqp10::percent_encode(subscription.queue)),
+      .drains = !address};
   if (const auto priority = subscription.arguments.as_integer("x-priority")) {
     amqp10::Writer writer(options.properties);
     const auto map = writer.begin_map();
@@ -23,7 +24,9 @@ amqp_client::Amqp10Link::Options receiver_options(const Subscription& subscripti
     amqp10::Writer writer(options.filter);
     const auto map = writer.begin_map();
     writer.symbol(filter).descriptor(filter);
-    if (const auto offset = start->as_integer())
+    if (const auto* time = start->get_if<amqp::Timestamp>())
+      writer.timestamp(static_cast<std::int64_t>(time->seconds * 1000));
+    else if (const auto offset = start->as_integer())
       writer.i64(*offset);
     else
       writer.string(amqp::to_string(*start));
@@ -36,7 +39,7 @@ amqp_client::Amqp10Link::Options receiver_options(const Subscription& subscripti
 
 Link::Link(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance,
            const std::string& name, const std::optional<std::string>& address)
-    : TransferEnd(std::move(event)), name_(name), has_address_(address.has_value()) {
+    : TransferEnd(std::move(event)), name_(name), address_(address) {
   using amqp_client::Amqp10Connection;
   constexpr std::uint32_t frame_bytes = 16u << 10;  // keeps the read buffer small
   if (allowance) deliveries_.emplace(std::move(allowance));
@@ -72,7 +75,11 @@ asio::awaitable<Outcome<>> Link::wait_until(std::function<bool()> is_done) {
 }
 
 asio::awaitable<Outcome<>> Link::reopen() {
-  if (has_address_ || !is_connected()) co_return co_await status();
+  return address_ ? status() : detach();
+}
+
+asio::awaitable<Outcome<>> Link::detach() {
+  if (!is_connected()) co_return co_await status();
   discard_deliveries();
   connection_->link().detach();
   resume();
@@ -91,9 +98,13 @@ void Link::for_each_body(const std::function<void(Body&)>& visit) {
 }
 
 asio::awaitable<Outcome<>> Link::subscribe(Subscription subscription) {
-  if (!has_address_ && is_connected()) {
+  // Arguments become the filters of a new link.
+  const bool attaches = !address_ || !subscription.arguments.empty();
+  if (address_ && attaches)
+    if (Outcome<> detached = co_await detach(); !detached) co_return detached;
+  if (attaches && is_connected()) {
     demand_ = {};
-    if (!connection_->link().attach_receiver(receiver_options(subscription), name_))
+    if (!connection_->link().attach_receiver(receiver_options(subscription, address_), name_))
       close("the address does not fit the broker's frames");
     const auto attached = co_await wait_until([this] { return connection_->link().is_attached(); });
     if (!attached) co_return fault("{}{}", attach_failure, attached.error());
@@ -142,7 +153,7 @@ bool Link::is_drained() {
 }
 
 bool Link::on_part(const amqp_client::DeliveryPart& part) {
-  if (!has_address_) demand_.changed = Clock::now();
+  if (!address_) demand_.changed = Clock::now();
   if (discards_deliveries_ || part.is_aborted) {
     deliveries_->reset();
     return true;

@@ -53,13 +53,14 @@ class Link final : public TransferEnd {
   amqp_client::BasicConnection& connection() override { return *connection_; }
   asio::awaitable<Outcome<>> status();
   asio::awaitable<Outcome<>> wait_until(std::function<bool()> is_done);
+  asio::awaitable<Outcome<>> detach();
   void allow_more(std::uint64_t count);
   bool on_part(const amqp_client::DeliveryPart& part);
   void continue_writing();
   void write_message();
 
   const std::string name_;
-  const bool has_address_;
+  const std::optional<std::string> address_;
   std::shared_ptr<amqp_client::Amqp10Connection> connection_;
   std::optional<TransferReader> deliveries_;
   Demand demand_;

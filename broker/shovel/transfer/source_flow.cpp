@@ -200,6 +200,7 @@ Outcome<> SourceFlow::acknowledge(bool keeps_credit_exact) {
   acknowledged_ += count;
   status_.has_lost_source_while_stalled = false;
   if (published > 0) request_.on_transferred(published);
+  if (request_.on_confirmed_in_order) request_.on_confirmed_in_order(published);
   return {};
 }
 

@@ -25,7 +25,9 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/visibility.h"
 #include "broker/protocols/http/warning.h"
+#include "broker/shovel/claim_names.h"
 #include "broker/shovel/definition.h"
+#include "broker/shovel/stream_position.h"
 
 namespace warren::http {
 
@@ -92,6 +94,30 @@ std::optional<Response> refuse_shovel(Context& context, const Request& request,
         "a shovel with AMQP 1.0 needs feature level 3: upgrade all nodes, and run 'warrenctl "
         "enable_feature_flag all'");
   return std::nullopt;
+}
+
+// A restore gives the shovel's stream position too. It is stored last, because the nodes delete a
+// position without a shovel. They may not have done so yet for an earlier shovel of this name.
+awaitable<Response> put_shovel(Context& context, Request request, json::value definition) {
+  if (auto refused = refuse_shovel(context, request, definition)) co_return *refused;
+  const std::string vhost = request.at("vhost"), name = request.at("name");
+  const std::string position = shovel::position_name(shovel::claim_name(vhost, name));
+  if (const auto catalog = context.catalog();
+      catalog && catalog->parameters().find({vhost, shovel::component, name}) == nullptr &&
+      catalog->parameters().find({"", catalog::internal_component, position}) != nullptr) {
+    const Response deleted = co_await answer_change(
+        context, request, catalog::DeleteParameter{"", catalog::internal_component, position});
+    if (deleted.status >= 500) co_return deleted;
+  }
+  const Response stored = co_await store_parameter(
+      context, request,
+      catalog::PutParameter{vhost, shovel::component, name, json::serialize(definition)});
+  const std::string saved =
+      json_util::text_at(json_util::parsed(request.body), shovel::saved_position_member);
+  if (stored.status >= 300 || saved.empty()) co_return stored;
+  const Response restored = co_await answer_change(
+      context, request, catalog::PutParameter{"", catalog::internal_component, position, saved});
+  co_return restored.status >= 300 ? restored : stored;
 }
 
 // The stored value records that an administrator gave a URI that uses the node's own credentials,
@@ -217,13 +243,12 @@ awaitable<Response> put_parameter(Context& context, Request request) {
     co_return bad_request("Validation failed\n\n" + *fault + "\n");
   if (component == federation::upstream_component)
     co_return co_await put_upstream(context, std::move(request), *value);
-  const bool is_shovel = component == "shovel";
-  if (auto refused = is_shovel ? refuse_shovel(context, request, *value) : std::nullopt)
-    co_return *refused;
+  if (component == shovel::component)
+    co_return co_await put_shovel(context, std::move(request), *value);
   const Response kept = co_await store_parameter(
       context, request,
       catalog::PutParameter{request.at("vhost"), component, name, json::serialize(*value)});
-  if (is_shovel || component == federation::upstream_set_component) co_return kept;
+  if (component == federation::upstream_set_component) co_return kept;
   co_return with_warning(
       kept,
       fmt::format(

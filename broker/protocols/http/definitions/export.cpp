@@ -19,6 +19,7 @@
 
 #include "broker/base/utf8.h"
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/commands/metadata_commands.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/catalog/system_exchanges.h"
 #include "broker/config/settings.h"
@@ -38,6 +39,9 @@
 #include "broker/protocols/http/server/body_stream.h"
 #include "broker/protocols/http/server/request_memory.h"
 #include "broker/service/reactor_context.h"
+#include "broker/shovel/claim_names.h"
+#include "broker/shovel/definition.h"
+#include "broker/shovel/stream_position.h"
 
 namespace warren::http {
 
@@ -231,6 +235,13 @@ class Export {
                                  {"read", info.read}});
   }
 
+  void add_stream_position(const std::string& vhost, json::object& row) const {
+    const std::string claim = shovel::claim_name(vhost, json_util::text_at(row, "name"));
+    if (const auto* position = catalog_.parameters().find(
+            {"", catalog::internal_component, shovel::position_name(claim)}))
+      row[shovel::saved_position_member] = position->value;
+  }
+
   json::array parameters() const {
     json::array rows;
     for (json::value& row : parameters_json(catalog_)) {
@@ -239,6 +250,8 @@ class Export {
       // RabbitMQ refuses a file whose upstream has an unknown key.
       if (json_util::text_at(row, "component") == federation::upstream_component)
         row.at("value") = federation::portable(row.at("value"));
+      if (with_ids_ && json_util::text_at(row, "component") == shovel::component)
+        add_stream_position(vhost, row.get_object());
       if (Row shown = in_vhost(vhost, std::move(row.get_object())))
         rows.push_back(*std::move(shown));
     }

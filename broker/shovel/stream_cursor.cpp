@@ -1,0 +1,159 @@
+#include "broker/shovel/stream_cursor.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/crc.hpp>
+#include <chrono>
+#include <cstddef>
+#include <ctime>
+#include <utility>
+
+#include "broker/amqp_codec/properties.h"
+#include "broker/amqp_codec/table.h"
+#include "broker/runtime/log.h"
+
+namespace warren::shovel {
+
+namespace {
+
+constexpr const char* stream_offset_name = "x-stream-offset";
+// A consumer that starts beyond the end of a stream gets no error, and no record.
+constexpr std::chrono::seconds missing_record_timeout{15};
+constexpr std::uint64_t checksummed_bytes = 256;
+
+std::optional<StreamPosition::Record> stream_record_of(const Message& message) {
+  const auto offset = amqp::headers_of(amqp::scan_properties(message.properties).value())
+                          .as_integer(stream_offset_name);
+  if (!offset || *offset < 0) return std::nullopt;
+  boost::crc_32_type checksum;
+  if (const auto head = message.body.read(0, std::min(message.body.size(), checksummed_bytes)))
+    checksum.process_bytes(head->view().data(), head->size());
+  return StreamPosition::Record{
+      static_cast<std::uint64_t>(*offset),
+      static_cast<std::uint32_t>(checksum.checksum() ^ message.body.size())};
+}
+
+std::string limit_text_of(const Definition& definition) {
+  if (definition.delete_after_queue_length) return "queue-length";
+  return definition.delete_after ? std::to_string(*definition.delete_after) : "never";
+}
+
+}  // namespace
+
+StreamCursor::StreamCursor(const Definition& definition, TransferEngine& engine,
+                           std::shared_ptr<StreamPosition> position, std::string label)
+    : definition_(definition),
+      engine_(engine),
+      position_(std::move(position)),
+      label_(std::move(label)),
+      limit_(limit_text_of(definition)) {}
+
+asio::awaitable<Outcome<>> StreamCursor::open(std::string queue, std::optional<bool> is_stream) {
+  if (engine_.is_stopping()) co_return fault("stopped");
+  published_.clear();
+  is_stream_ = is_stream;
+  arguments_ = definition_.consumer_arguments;
+  const amqp::FieldValue* configured = definition_.consumer_arguments.find(stream_offset_name);
+  const std::string first = configured != nullptr ? amqp::to_string(*configured) : "next";
+  source_ = fmt::format("{}/{}", amqp_client::escaped(queue), amqp_client::escaped(first));
+  if (position_->source != source_ || is_stream == false) *position_ = {};
+  if (position_->source.empty()) {
+    // Without this, an interruption before the first record would skip those that arrive meanwhile.
+    if (first == "next" && is_stream.value_or(configured != nullptr))
+      *position_ = {.source = source_, .since_s = static_cast<std::uint64_t>(std::time(nullptr))};
+    co_return Outcome<>();
+  }
+  if (const Outcome<> verified = co_await verify(std::move(queue)); !verified)
+    co_return fault("the source: {}", verified.error());
+  if (!position_->source.empty()) arguments_.set(stream_offset_name, start());
+  co_return Outcome<>();
+}
+
+amqp::FieldValue StreamCursor::start() const {
+  if (const auto& record = position_->record)
+    return static_cast<std::int64_t>(record->offset + (position_->is_confirmed ? 1 : 0));
+  if (position_->since_s == 0) return "first";
+  return amqp::Timestamp{position_->since_s};
+}
+
+// Reads the position's record again, without the consumer's filters. The stream may have been
+// deleted and declared again, and its first records would then be skipped.
+asio::awaitable<Outcome<>> StreamCursor::verify(std::string queue) {
+  TransferEnd& source = engine_.source_end();
+  const Inbox& inbox = source.inbox();
+  const std::optional<StreamPosition::Record> expected = position_->record;
+  Subscription probe{.queue = std::move(queue), .prefetch = 1, .limit = 1};
+  probe.arguments.add(
+      stream_offset_name,
+      expected ? amqp::FieldValue(static_cast<std::int64_t>(expected->offset)) : start());
+  const Outcome<> subscribed = co_await source.subscribe(std::move(probe));
+  source.flush();
+  const auto deadline = Clock::now() + missing_record_timeout;
+  while (expected && inbox.error.empty() && inbox.messages.empty() && Clock::now() < deadline)
+    if (!source.resume()) co_await engine_.event().wait(deadline);
+  if (engine_.is_stopping()) co_return fault("stopped");
+  if (!subscribed && (inbox.code == 406 || inbox.error.contains(stream_offset_name))) {
+    // It is a queue, whose messages had the header because they once were in a stream.
+    *position_ = {};
+    is_stream_ = false;
+  } else if (!inbox.error.empty() || !inbox.problem.empty()) {
+    co_return std::unexpected(inbox.error.empty() ? inbox.problem : inbox.error);
+  } else if (expected) {
+    compare(inbox.messages.empty() ? std::nullopt : stream_record_of(inbox.messages.front()));
+  }
+  source.discard_deliveries();
+  co_return co_await source.reopen();
+}
+
+void StreamCursor::compare(const std::optional<StreamPosition::Record>& found) {
+  const StreamPosition::Record expected = position_->record.value();
+  if (found == expected) return;
+  if (!found || found->offset <= expected.offset) {
+    runtime::log_warning(
+        "{} starts at the first record of its stream, which does not have the record that it read "
+        "at offset {}. The stream may have been replaced",
+        label_, expected.offset);
+    *position_ = {.source = source_};
+    return;
+  }
+  const std::uint64_t next = expected.offset + (position_->is_confirmed ? 1 : 0);
+  if (found->offset > next)
+    runtime::log_warning(
+        "{} misses the offsets {} to {}, which its stream has removed. Raise the stream's "
+        "retention to cover such an interruption",
+        label_, next, found->offset - 1);
+}
+
+std::optional<std::uint64_t> StreamCursor::remaining() const {
+  return position_->limit == limit_ ? position_->remaining : std::nullopt;
+}
+
+std::optional<std::uint64_t> StreamCursor::confirmed_offset() const {
+  if (!position_->record || !position_->is_confirmed) return std::nullopt;
+  return position_->record->offset;
+}
+
+void StreamCursor::on_published(const Message& message) {
+  if (is_stream_ == false || engine_.is_stopping()) return;
+  const std::optional<StreamPosition::Record> record = stream_record_of(message);
+  is_stream_ = record.has_value();
+  if (!record) {
+    published_.clear();
+    *position_ = {};
+    return;
+  }
+  published_.push_back(*record);
+  if (!position_->record) *position_ = {.source = source_, .record = record};
+}
+
+void StreamCursor::on_confirmed(std::uint64_t count, std::optional<std::uint64_t> remaining) {
+  if (count == 0 || count > published_.size() || engine_.is_stopping()) return;
+  position_->record = published_[count - 1];
+  position_->is_confirmed = true;
+  position_->remaining = remaining;
+  position_->limit = limit_;
+  published_.erase(published_.begin(), published_.begin() + static_cast<std::ptrdiff_t>(count));
+}
+
+}  // namespace warren::shovel

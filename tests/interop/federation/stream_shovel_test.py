@@ -1,0 +1,174 @@
+"""A shovel from a stream continues after its last confirmed record."""
+
+import json
+import pathlib
+
+import pytest
+from federation import Row, Site
+from warren_cluster import Cluster, wait_until
+
+FIRST = {"x-stream-offset": "first"}
+
+
+def declare(source: Site, destination: Site) -> None:
+    source.channel.queue_declare("log", durable=True, arguments={"x-queue-type": "stream"})
+    destination.channel.queue_declare("copy", durable=True)
+
+
+def append(site: Site, numbers: range) -> None:
+    site.publish("", "log", *(b"%d" % number for number in numbers))
+
+
+def expect(site: Site, numbers: range) -> None:
+    assert [int(one.body) for one in site.receive("copy", len(numbers))] == list(numbers)
+
+
+def await_saved(site: Site, offset: int) -> None:
+    def is_saved() -> bool:
+        [row] = site.api.get(site.path("definitions") + "?queue_ids=true")["parameters"]
+        position = json.loads(row.get("warren_stream_position", "{}"))
+        return (position.get("offset"), position.get("confirmed")) == (offset, True)
+
+    wait_until(is_saved, what=f"the position {offset}")
+
+
+def start(site: Site, **keys: object) -> Row:
+    """Returns the shovel's status."""
+    source = {} if "src_address" in keys else {"src_queue": "log"}
+    site.set_shovel("s", dest_queue="copy", **source, **keys)
+    return site.wait_for_shovel("paused" if keys.get("paused") else "running")
+
+
+@pytest.mark.parametrize("broker", ["up", "rabbit_site"])
+@pytest.mark.parametrize("protocol", ["amqp091", "amqp10"])
+def test_a_pause_skips_and_repeats_nothing(request: pytest.FixtureRequest, remote: Site,
+                                           broker: str, protocol: str) -> None:
+    source: Site = request.getfixturevalue(broker)
+    declare(source, remote)
+    keys = {"src_uri": source.uri, "src_protocol": protocol}
+    if protocol == "amqp10":
+        keys["src_address"] = "/queues/log"
+    start(remote, **keys)
+    wait_until(lambda: source.api.get(source.path("consumers")), what="the consumer")
+    append(source, range(5))
+    expect(remote, range(5))
+    await_saved(remote, 4)
+    start(remote, paused=True, **keys)
+    append(source, range(5, 10))
+    start(remote, **keys)
+    expect(remote, range(5, 10))
+
+
+def test_a_pause_before_the_first_record_skips_nothing(remote: Site) -> None:
+    declare(remote, remote)
+    start(remote)
+    start(remote, paused=True)
+    append(remote, range(3))
+    start(remote)
+    expect(remote, range(3))
+
+
+def test_another_node_continues_with_the_position_and_the_count(cluster: Cluster, down: Site,
+                                                                remote: Site) -> None:
+    declare(remote, remote)
+    append(remote, range(3))
+    row = start(down, src_uri=remote.uri, dest_uri=remote.uri, src_consumer_args=FIRST,
+                src_delete_after=6)
+    expect(remote, range(3))
+    await_saved(down, 2)
+    owner = cluster.number_of(row["node"])
+    cluster.kill(owner)
+    try:
+        append(remote, range(3, 10))
+        expect(remote, range(3, 6))
+    finally:
+        cluster.resume(owner)
+    wait_until(lambda: not down.api.get(down.path("shovels")), what="the shovel to finish")
+    assert remote.depth("copy") == 0
+
+
+def test_refused_records_are_sent_again_after_a_restart(remote: Site) -> None:
+    remote.set_policy("full", "^copy$", max_length=2, overflow="reject-publish")
+    declare(remote, remote)
+    append(remote, range(6))
+    start(remote, src_consumer_args=FIRST)
+    await_saved(remote, 1)
+    start(remote, src_consumer_args=FIRST, paused=True)
+    expect(remote, range(2))
+    remote.set_policy("full", "^copy$", max_length=100)
+    start(remote, src_consumer_args=FIRST, src_prefetch_count=1)
+    expect(remote, range(2, 6))
+
+
+@pytest.mark.parametrize("length", [2, 8])
+def test_a_replaced_stream_is_read_from_its_start(remote: Site, length: int) -> None:
+    declare(remote, remote)
+    append(remote, range(5))
+    start(remote, src_consumer_args=FIRST)
+    expect(remote, range(5))
+    await_saved(remote, 4)
+    start(remote, paused=True)
+    remote.channel.queue_delete("log")
+    declare(remote, remote)
+    append(remote, range(100, 100 + length))
+    start(remote, src_consumer_args=FIRST)
+    expect(remote, range(100, 100 + length))
+
+
+def test_a_new_shovel_of_the_same_name_starts_as_configured(remote: Site) -> None:
+    declare(remote, remote)
+    append(remote, range(3))
+    for _ in range(2):
+        start(remote, src_consumer_args=FIRST)
+        expect(remote, range(3))
+        await_saved(remote, 2)
+        remote.api.do("DELETE", remote.path("parameters/shovel", "s"))
+
+
+@pytest.mark.parametrize("keys", [{}, {"src_protocol": "amqp10", "src_address": "/queues/log"}])
+def test_a_queue_whose_messages_have_offsets_is_no_stream(rabbit_site: Site, remote: Site,
+                                                          keys: Row) -> None:
+    rabbit_site.channel.queue_declare("log", durable=True)
+    rabbit_site.publish("", "log", b"0", headers={"x-stream-offset": 70})
+    start(remote, src_uri=rabbit_site.uri, **keys)
+    expect(remote, range(1))
+    await_saved(remote, 70)
+    start(remote, paused=True)
+    append(rabbit_site, range(1, 3))
+    start(remote, src_uri=rabbit_site.uri, **keys)
+    expect(remote, range(1, 3))
+
+
+def test_a_backup_has_the_position(other_cluster: Cluster, remote: Site,
+                                   tmp_path: pathlib.Path) -> None:
+    declare(remote, remote)
+    append(remote, range(3))
+    start(remote, src_consumer_args=FIRST)
+    await_saved(remote, 2)
+    assert "warren_stream_position" not in json.dumps(remote.api.get("definitions"))
+    other_cluster.ctl(1, "backup", str(tmp_path))
+    remote.delete()
+    other_cluster.ctl(1, "restore", str(tmp_path), "--vhost", remote.vhost)
+    append(remote, range(3, 6))
+    other_cluster.ctl(1, "resume_shovel", "-p", remote.vhost, "s")
+    expect(remote, range(6))
+
+
+def test_a_static_shovel_continues_after_its_nodes_restart(
+        remote: Site, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    declare(remote, remote)
+    config = tmp_path / "advanced.config"
+    config.write_text("""[{rabbitmq_shovel, [{shovels, [{s, [
+        {source, [{uris, ["URI"]}, {queue, <<"log">>}]},
+        {destination, [{uris, ["URI"]}, {publish_fields, [{routing_key, <<"copy">>}]}]}]}]}]}].
+        """.replace("URI", remote.uri))
+    monkeypatch.setenv("RABBITMQ_ADVANCED_CONFIG_FILE", str(config))
+    with Cluster(nodes=1) as owner:
+        wait_until(lambda: remote.api.get(remote.path("consumers")), what="the consumer")
+        append(remote, range(3))
+        wait_until(lambda: [row.get("src_stream_offset")
+                            for row in owner.http(1, "/api/shovels")] == [2], what="the position")
+        owner.stop()
+        append(remote, range(3, 6))
+        owner.start()
+        expect(remote, range(6))
