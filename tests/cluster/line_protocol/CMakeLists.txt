@@ -3,6 +3,6 @@
 warren_sources(sources DIR ${CMAKE_CURRENT_SOURCE_DIR})
 add_executable(warren-server-line ${sources} ${CMAKE_SOURCE_DIR}/broker/node/store_options.cpp)
 target_compile_options(warren-server-line PRIVATE -O0)
-target_link_libraries(warren-server-line PRIVATE node)
+target_link_libraries(warren-server-line PRIVATE node web_assets)
 
 warren_test(cluster_line_protocol PYTEST . FOUR_REACTORS SHARDS suites tsan)

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <exception>
 #include <new>
 
@@ -53,8 +54,9 @@ int main(int argc, char** argv, char** environment) try {
     std::fputs(started.error().text.c_str(), stderr);
     return EXIT_FAILURE;
   }
-  int signal = 0;
-  sigwait(&signals, &signal);
+  const timespec look_period{.tv_nsec = 250'000'000};
+  while (node.look() == NextAction::serves)
+    if (sigtimedwait(&signals, nullptr, &look_period) == SIGTERM) break;
   return EXIT_SUCCESS;
 } catch (const std::exception& error) {
   std::fputs(error.what(), stderr);

@@ -12,4 +12,6 @@ add_custom_command(OUTPUT ${web_source}
   DEPENDS ${web_scripts} ${web_inputs} ${CMAKE_CURRENT_LIST_DIR}/embed_assets.py
           ${CMAKE_SOURCE_DIR}/docs/monitor/troubleshooting.md
   COMMENT "Building the web UI" VERBATIM)
-target_sources(warren-server PRIVATE ${web_source})
+add_library(web_assets OBJECT ${web_source})
+target_link_libraries(web_assets PRIVATE base)
+target_link_libraries(warren-server PRIVATE web_assets)
