@@ -227,7 +227,9 @@ def test_a_link_may_detach_in_the_middle_of_a_body(peer, channel, queue):
 def test_a_message_that_is_too_large_for_a_link_stays_in_the_queue(peer, channel, queue, mode):
     channel.basic_publish("", queue, bytes(2000))
     receiver = peer().receiver(f"/queues/{queue}", 1, max_message_size=1000, snd_settle_mode=mode)
-    assert error_of(receiver) == "amqp:link:message-size-exceeded"
+    error = receiver.expect("detach").error
+    assert error.condition == "amqp:link:message-size-exceeded"
+    assert f"stays in queue '{queue}'" in error.description
     assert peer().receiver(f"/queues/{queue}", 1).receive().message.delivery_count == 0
 
 

@@ -5,6 +5,7 @@ from collections.abc import Callable
 
 import pytest
 from management import Management
+from mqtt_cluster import MqttCluster
 from mqtt_peer import PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBSCRIBE, Peer, packet, string
 from warren_cluster import wait_until
 
@@ -80,14 +81,21 @@ def test_retained_messages_obey_receive_maximum_and_precede_live_ones(peer: Dial
 
 
 @pytest.mark.parametrize("qos", [0, 1])
-def test_messages_over_the_maximum_packet_size_are_skipped(peer: Dial, name: str, qos: int) -> None:
-    client, publisher = peer(maximum_packet_size=100), peer()
+def test_messages_over_the_maximum_packet_size_are_skipped_and_reported(
+        cluster: MqttCluster, peer: Dial, name: str, qos: int) -> None:
+    client, publisher = peer(name, maximum_packet_size=100), peer()
+    report = f"client '{name}' in vhost '/' does not get a message for topic '{name}'"
+    publisher.publish(name, bytes(2000), retain=True)
     client.subscribe(name, qos=qos)
+    wait_until(lambda: report in cluster.log(1))
     publisher.publish(name, bytes(LARGE))
     # These exceed the consumer's window, although none of them is written.
     publisher.send(publisher.publish_packet(name, bytes(2000)) * 2500)
     publisher.publish(name, b"small")
     assert client.receive().payload == b"small"
+    wait_until(lambda: cluster.log(1).count(report) > 1)
+    assert cluster.log(1).count(report) <= 12
+    publisher.publish(name, b"", retain=True)
 
 
 def test_aliases_stay_within_the_clients_maximum(peer: Dial, name: str) -> None:

@@ -276,6 +276,10 @@ void ConsumingLink::deliver(const service::OutgoingMessage& outgoing) {
   encoder_.begin(stored_message_of(outgoing, context().settings.interceptors));
   if (const Checked<void> fits = check_size(encoder_.remaining()); !fits) {
     failure_ = fits.error();
+    if (!takes_replies())
+      failure_->description += fmt::format(
+          ". It stays in queue '{}': raise the link's max-message-size, or delete the message",
+          queue_);
     if (!takes_replies() && !channel_->subscriber().consumers().by_tag().at(consumer_tag_).browses)
       too_large_ = std::make_unique<queue::Delivery>(outgoing.delivery);
     return wake();

@@ -1,10 +1,13 @@
 #include "broker/protocols/mqtt/subscriptions/publish_writer.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
+#include "broker/base/utf8.h"
 #include "broker/protocols/mqtt/codec/encode.h"
 #include "broker/protocols/mqtt/codec/topic.h"
+#include "broker/runtime/log.h"
 
 namespace warren::mqtt {
 
@@ -36,6 +39,18 @@ OutboundMessage PublishWriter::prepare(const queue::Content& content, std::strin
 bool PublishWriter::fits(const OutboundMessage& message) const {
   return publish_size(context_.version, message.publish, message.payload_bytes) <=
          context_.maximum_packet_size;
+}
+
+void PublishWriter::report_too_large(const OutboundMessage& message) {
+  if (!std::has_single_bit(++too_large_count_)) return;
+  runtime::log_warning(
+      "connection {}: MQTT client '{}' in vhost '{}' does not get a message for topic '{}', "
+      "because its {} bytes exceed the client's Maximum Packet Size of {}. Raise that, or publish "
+      "smaller messages. Such messages so far: {}, logged whenever the number doubles",
+      context_.client.name(), context_.client_id, context_.client.login().vhost(),
+      utf8_prefix(message.publish.topic, UINT8_MAX),
+      publish_size(context_.version, message.publish, message.payload_bytes),
+      context_.maximum_packet_size, too_large_count_);
 }
 
 void PublishWriter::write(OutboundMessage& message) {

@@ -32,6 +32,8 @@ class PublishWriter {
   OutboundMessage prepare(const queue::Content& content, std::string_view properties,
                           std::span<const queue::BodyPart> parts);
   bool fits(const OutboundMessage& message) const;
+  // Call it for each message that is discarded because it does not fit (MQTT 5 §3.1.2.11.4).
+  void report_too_large(const OutboundMessage& message);
   // REQUIRES: it fits, and the output has room.
   void write(OutboundMessage& message);
   // Frees the buffers.
@@ -44,6 +46,7 @@ class PublishWriter {
   DeliveryConverter converter_;
   std::string derived_topic_;
   std::vector<std::string> aliases_;  // the topic of alias 1 comes first
+  std::uint64_t too_large_count_ = 0;
 };
 
 }  // namespace warren::mqtt

@@ -202,7 +202,10 @@ QueueReader::Action QueueReader::handle(const service::OutgoingMessage& outgoing
   publish.qos = std::min(publish.qos, matched.qos);
   publish.retain = publish.retain && matched.keeps_retain;
   publish.subscription_ids = matched.ids;
-  if (!writer_.fits(message)) return Action::reject;
+  if (!writer_.fits(message)) {
+    writer_.report_too_large(message);
+    return Action::reject;
+  }
   if (is_shared && publish.qos == 2) {
     move_to_own_queue(outgoing);
     return Action::move;

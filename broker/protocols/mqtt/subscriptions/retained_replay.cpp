@@ -68,7 +68,10 @@ bool RetainedReplay::admit(std::size_t index) {
   if (subscription == nullptr || (subscription->options.no_local && message.is_own)) return true;
   publish.qos = std::min(publish.qos, subscription->options.qos);
   publish.subscription_ids = match_of(*subscription).ids;
-  if (!writer_.fits(message)) return true;
+  if (!writer_.fits(message)) {
+    writer_.report_too_large(message);
+    return true;
+  }
   if (publish.qos == 0) {
     if (!admitted_.empty()) return false;
     writer_.write(message);
