@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/amqp10_codec/sections.h"
+#include "broker/base/utf8.h"
 #include "broker/records/kafka/field_text.h"
 #include "broker/records/kafka/header_names.h"
 
@@ -97,6 +98,7 @@ void ViewToRecord::add_fields(std::string_view fields) {
   bool has_others = false;
   for (RawField field; walk.next(field);) {
     if (field.name == "BCC" || field.name == "x-stream-offset" || take_own_field(field)) continue;
+    if (!is_utf8(field.name)) continue;  // some clients could not decode the whole batch
     if (field.type != 'A' || field.value.size() == 4) {
       add_header(field.name, bytes_of_field(field, text_));
     } else if (field.name == other_headers_header && !has_others) {

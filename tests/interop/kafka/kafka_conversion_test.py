@@ -193,6 +193,12 @@ def test_every_protocol_reads_the_fields_of_a_record(cluster, kafka, channel, am
             ] == [4]
 
 
+def test_a_header_whose_name_is_not_utf8_is_omitted(kafka, channel, topic):
+    properties = pika.BasicProperties(headers={b"\xff": "a", "kept": "b"})
+    channel.basic_publish("", f"{topic}-0", b"v", properties)
+    assert kafka.read(topic, 0, 0)[0].headers == (("kept", b"b"),)
+
+
 def test_a_record_comes_back_through_a_shovel_or_an_application(kafka, channel, amqp10, streams,
                                                                 api, create_topic, name):
     source, *copies = (create_topic() for _ in range(5))
