@@ -132,7 +132,11 @@ Outcome Intake::enqueue_large(const Enqueue& command, Effects& effects) {
   const bool complete = !parts.empty() && bytes == command.upload_octets;
   const Enqueued enqueued =
       complete ? enqueue_all(command, command.size + bytes, effects) : Enqueued();
-  bodies_.attach_parts(command.message, std::move(parts), enqueued.references, effects);
+  // Retention may have dropped the message already. If its entry has other references, release 0.4
+  // did not abort but kept the parts, and that result must not change.
+  const bool is_dropped = bodies_.live_entries().references(command.message.entry) == 0;
+  bodies_.attach_parts(command.message, std::move(parts), is_dropped ? 0 : enqueued.references,
+                       effects);
   if (!complete && command.sequence)
     for (QueueId id : command.queues)
       if (queues_.takes_messages(id)) note_sequence(*queues_.find(id), command, false);

@@ -208,6 +208,17 @@ def test_restored_times_in_300_years_do_not_overflow(vhost, channel):
     assert first_of_target(channel)[2] == expires_at
 
 
+@pytest.mark.parametrize("count", [2**32 - 1, 2**32])
+def test_a_restored_delivery_count_does_not_wrap(vhost, channel, count):
+    channel.queue_declare("worn", durable=True, arguments={
+        "x-delivery-limit": 5, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "target"})
+    content = b"\0" + strings(b"", b"", bytes(2))
+    returns_and_failures = b"\x30" + 2 * varint(count)
+    API.do("POST", "warren/backup/restore", item(vhost, b"worn", 1, content, returns_and_failures))
+    channel.basic_reject(wait_until(lambda: channel.basic_get("worn")[0]).delivery_tag)
+    assert first_of_target(channel)[1].headers["x-first-death-reason"] == "delivery_limit"
+
+
 def test_the_name_of_the_cluster_is_bounded(node):
     API.do("PUT", "cluster-name", {"name": "n" * 3072})
     assert node.serves()

@@ -45,6 +45,8 @@ using RecordKind = queue::IndexRecord::Kind;
 constexpr std::uint64_t max_restored_number = std::uint64_t{1} << 48;  // of times and offsets
 // No TTL and no delay of a retry is longer. The leader's timers overflow after 292 years.
 constexpr std::uint64_t max_restored_wait_ms = 315'360'000'000;
+// Leaves room for further deliveries, because the counts wrap around at 2^32.
+constexpr std::uint64_t max_restored_returns = INT32_MAX;
 constexpr std::size_t max_restore_request = 16u << 20;
 constexpr std::size_t restored_part_bytes = 1u << 20;
 
@@ -102,8 +104,8 @@ void set_saved_state(queue::Publish& publish, const queue::IndexRecord& record, 
   } else {
     if (record.number != 0) state.number = age_of(record.number);
     state.duration_ms = std::min(until(record.time), max_restored_wait_ms);
-    state.returns = static_cast<std::uint32_t>(record.returns);
-    state.failures = static_cast<std::uint32_t>(record.failures);
+    state.returns = static_cast<std::uint32_t>(std::min(record.returns, max_restored_returns));
+    state.failures = static_cast<std::uint32_t>(std::min(record.failures, max_restored_returns));
     if (record.expires != 0) publish.ttl_ms = std::min(until(record.expires), max_restored_wait_ms);
   }
 }
@@ -233,8 +235,8 @@ const catalog::QueueInfo* restore_target(const catalog::Snapshot& catalog,
   return exchange != nullptr ? catalog.queue(exchange->history) : nullptr;
 }
 
-// Release 0.4 aborts on a single message that retention drops in the step that stores it, and no
-// version frees the parts of such a message. With this age, it expires a moment later.
+// Release 0.4 aborts on a single message that retention drops in the step that stores it, or
+// leaks its parts: see queue::Intake::enqueue_large(). With this age, it expires a moment later.
 void limit_ages(RestoreWork& work, const catalog::Snapshot& catalog) {
   QueueId id;
   std::optional<queue::Retention> retention;

@@ -116,6 +116,20 @@ TEST_F(StreamBounds, ATopicDropsARestoredMessageThatHasExpired) {
   EXPECT_EQ(range_of(group), Range(9, 9));
 }
 
+TEST_F(StreamBounds, ATopicFreesThePartsOfARestoredMessageThatHasExpired) {
+  create({.max_age_ms = 1000, .may_become_empty = true});
+  run_timers(200);
+  queue::Publish message;
+  message.queues = {id};
+  message.upload = queue::UploadId(1);
+  message.upload_octets = 4;
+  message.restored = {.number = 7, .duration_ms = 1001, .as = queue::RestoredAs::in_stream};
+  group.send({queue::Part{{}, message.upload, {.body = "part"}}});
+  group.send({message});
+  EXPECT_FALSE(group.state->machine().large_bodies().keeps_any());
+  EXPECT_EQ(range_of(group), Range(8, 8));
+}
+
 TEST_F(StreamBounds, AnotherStreamKeepsItsNewestBatch) {
   create({.max_age_ms = 1000});
   append(group, 10, 2);
