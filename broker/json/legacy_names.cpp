@@ -1,6 +1,7 @@
 #include "broker/json/legacy_names.h"
 
 #define XXH_INLINE_ALL
+#include <fmt/format.h>
 #include <xxhash.h>
 
 #include <boost/json/array.hpp>
@@ -31,6 +32,25 @@ std::string declarable_name(std::string_view name) {
   std::string start(utf8_prefix(name, 200));
   std::erase_if(start, [](char c) { return c == '\r' || c == '\n'; });
   return start + "-" + std::to_string(XXH64(name.data(), name.size(), 0));
+}
+
+std::string exported_text(std::string text) {
+  if (is_utf8(text)) return text;
+  constexpr std::size_t longest_character = 4;
+  std::string out;
+  for (std::string_view rest = text; !rest.empty();) {
+    std::size_t size = 1;
+    while (size <= longest_character && !is_utf8(rest.substr(0, size)))
+      ++size;
+    if (size <= longest_character) {
+      out += rest.substr(0, size);
+      rest.remove_prefix(size);
+    } else {
+      out += fmt::format("\uFFFD{:02X}", static_cast<unsigned char>(rest.front()));
+      rest.remove_prefix(1);
+    }
+  }
+  return out;
 }
 
 std::string declarable_vhost(std::string_view name) {

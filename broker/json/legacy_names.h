@@ -12,7 +12,11 @@ namespace warren::json_util {
 // Returns any other name unchanged.
 std::string declarable_name(std::string_view name);
 
-// An export replaces each byte that is not UTF-8 with three, so a vhost's name can become too long.
+// Replaces each byte that is not UTF-8 with U+FFFD and its two hex digits, so that different names
+// stay different.
+std::string exported_text(std::string text);
+
+// An export replaces each byte that is not UTF-8 with several, so a vhost's name can get too long.
 std::string declarable_vhost(std::string_view name);
 
 // Applies declarable_name() to a row of that section of a definitions file, and removes arguments

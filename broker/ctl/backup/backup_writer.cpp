@@ -7,6 +7,7 @@
 
 #include "broker/base/utf8.h"
 #include "broker/ctl/format.h"
+#include "broker/json/legacy_names.h"
 #include "broker/queue/settings.h"
 
 namespace warren::ctl::backup {
@@ -58,6 +59,8 @@ class LateArrivals {
 Checked<> BackupWriter::write_definitions(const Reply& definitions) {
   if (!definitions.body.is_object()) return failure("the cluster's definitions cannot be parsed");
   defined_.clear();
+  for (const json::value& row : items_at(definitions.body, "vhosts"))
+    vhosts_.insert(json_util::text_at(row, "name"));
   for (const std::string_view section : {"queues", "exchanges", "vhosts"})
     for (const json::value& row : items_at(definitions.body, section))
       if (const auto id = json_util::count_at(row, "queue_id"))
@@ -79,7 +82,9 @@ void BackupWriter::define_deleted_queue(const queue::IndexRecord& record, std::u
                          {"x-expires", deleted_queue_expires_ms},
                          {"x-dead-letter-exchange", as_utf8(route->exchange)}};
   if (route->key) arguments["x-dead-letter-routing-key"] = as_utf8(*route->key);
-  deleted_queues_.push_back(json::object{{"vhost", as_utf8(route->vhost)},
+  std::string vhost = json_util::exported_text(route->vhost);
+  if (!vhosts_.contains(vhost)) vhost = as_utf8(route->vhost);  // as releases up to 0.4 export it
+  deleted_queues_.push_back(json::object{{"vhost", vhost},
                                          {"name", as_utf8(route->queue)},
                                          {"arguments", std::move(arguments)},
                                          {"queue_id", record.queue.value},

@@ -50,6 +50,7 @@ class BackupWriter {
 
   Folder& folder_;
   std::map<std::uint64_t, Defined> defined_;  // by queue id
+  std::set<std::string> vhosts_;              // as the definitions name them
   boost::json::object definitions_;           // their file
   boost::json::array indexes_, deleted_queues_;
   std::vector<Omission> omissions_;

@@ -47,12 +47,15 @@ def test_names_that_are_not_utf8(tmp_path):
         ctl("backup", tmp_path)
     with Node(PORT) as node:
         node.wait()
-        assert "are merged into" in ctl("restore", tmp_path)
-        assert sorted(row["messages"] for row in API.get("queues")) == [1, 2]
+        assert "are merged into" not in ctl("restore", tmp_path)
+        assert sorted(row["messages"] for row in API.get("queues")) == [1, 1, 1]
+        assert names("users")[:2] == ["a\ufffdFE", "a\ufffdFF"]
+        for user in names("users")[:2]:
+            assert [row["vhost"] for row in API.get("permissions") if row["user"] == user] == [user]
         vhosts = names("vhosts")
         shortened = "vhosts/" + urllib.parse.quote(vhosts[-1])
         API.do("DELETE", shortened)
-        ctl("restore", "--vhost", "\ufffd" * 100, tmp_path)
+        ctl("restore", "--vhost", "\ufffdFF" * 100, tmp_path)
         API.do("DELETE", shortened)
         API.do("POST", "definitions", exported)
         assert names("vhosts") == vhosts
@@ -68,11 +71,26 @@ def test_only_the_first_hundred_objects_are_named():
         assert findings()[100:] == ["Further objects are invalid: 2."]
 
 
-def test_the_super_streams_of_a_release(tmp_path):
+@pytest.fixture
+def old_server():
     try:
-        old_server = released.server()
+        return released.server()
     except released.HistoryIsMissing as missing:
         pytest.skip(str(missing))
+
+
+def test_names_that_a_release_has_merged_are_reported(old_server, tmp_path):
+    with Node(PORT, old_server) as node:
+        node.wait()
+        for name in "a%FE", "a%FF":
+            API.do("PUT", f"vhosts/{name}")
+        ctl("backup", tmp_path)
+    with Node(PORT) as node:
+        node.wait()
+        assert "are merged into" in ctl("restore", tmp_path)
+
+
+def test_the_super_streams_of_a_release(old_server, tmp_path):
     store = {"data_dir": tmp_path / "data"}
     with Node(PORT, old_server, store) as node:
         node.wait()

@@ -17,7 +17,6 @@
 #include <utility>
 #include <vector>
 
-#include "broker/base/utf8.h"
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/commands/metadata_commands.h"
 #include "broker/catalog/snapshot.h"
@@ -26,6 +25,7 @@
 #include "broker/federation/upstream.h"
 #include "broker/json/amqp_table.h"
 #include "broker/json/fields.h"
+#include "broker/json/legacy_names.h"
 #include "broker/protocols/http/admin/policies.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/context.h"
@@ -324,7 +324,8 @@ class Export {
 class ExportWriter {
  public:
   ExportWriter(std::shared_ptr<const Export> file, const std::string& version)
-      : file_(std::move(file)), head_(as_utf8(json::serialize(file_->head(version)))) {
+      : file_(std::move(file)),
+        head_(json_util::exported_text(json::serialize(file_->head(version)))) {
     head_.pop_back();  // the sections follow in the same object
   }
 
@@ -335,7 +336,7 @@ class ExportWriter {
     if (next_row_ < section.count)
       if (const auto row = section.row(next_row_++)) {
         if (std::exchange(has_rows_, true)) out += ',';
-        out += as_utf8(json::serialize(*row));
+        out += json_util::exported_text(json::serialize(*row));
       }
     if (next_row_ < section.count) return true;
     next_row_ = 0;
