@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "broker/base/result.h"
 #include "broker/catalog/commands/metadata_commands.h"
 #include "broker/catalog/snapshot.h"
 
@@ -18,6 +19,12 @@ inline std::string failure_mark(GroupId group) {
 
 inline bool has_failure_mark(const ParameterBook& parameters, GroupId group) {
   return parameters.find({"", internal_component, failure_mark(group)}) != nullptr;
+}
+
+inline Error failed_group_error(GroupId group) {
+  return {ReplyCode::internal_error,
+          "the queue is unavailable, because Raft group " + std::to_string(group.value) +
+              " cannot apply its log. An operator must run 'warrenctl diagnose'"};
 }
 
 inline bool takes_new_queues(const Tables& tables, GroupId group) {

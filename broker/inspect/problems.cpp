@@ -14,6 +14,7 @@
 #include "broker/inspect/control_problems.h"
 #include "broker/inspect/disk_alarms.h"
 #include "broker/inspect/log/lag_problems.h"
+#include "broker/inspect/suspension_alarm.h"
 
 namespace warren::inspect {
 
@@ -150,18 +151,41 @@ void add_node_problems(const Node& node, const Observations& observed, Problems&
 // An alarm's first sentence says what is wrong, and the others say what to do.
 Problem problem_of_alarm(const NodeAlarm& alarm) {
   const std::string text = alarm.text + (alarm.text.ends_with('.') ? "" : ".");
-  const std::size_t end = std::min(text.find(". "), text.size() - 1) + 1;
+  const std::size_t advice = text.rfind(suspension_advice_start);
+  const std::size_t end =
+      std::min(advice != text.npos ? advice : text.find(". "), text.size() - 1) + 1;
   return {Severity::critical, "node_alarm",
           fmt::format("Node {} reports: {}", alarm.node, text.substr(0, end)),
           end < text.size() ? text.substr(end + 1) : "See the node's log for details.", alarm.node};
 }
 
+bool has_suspended_quorum(const Group& group, const std::vector<NodeAlarm>& alarms) {
+  const auto suspended = std::ranges::count_if(group.members, [&](const GroupMember& member) {
+    return member.voter && reports_suspension(alarms, member.name, group.id);
+  });
+  return 2 * suspended > std::ranges::count_if(group.members, &GroupMember::voter);
+}
+
+// The advice for a lost quorum would not help, and a forced recovery can lose messages.
+Problem problem_of_failed(const Group& group) {
+  return {
+      Severity::critical, "group_failed",
+      fmt::format("Raft group {} is unavailable, because it cannot apply its log.", group.id.value),
+      "Start its nodes if any are down, and follow the advice for its suspended replicas."};
+}
+
 // Only a leader reports members as online.
-void add_group_problems(const std::vector<Group>& groups, Problems& problems) {
+void add_group_problems(const std::vector<Group>& groups, const std::vector<NodeAlarm>& alarms,
+                        Problems& problems) {
   std::size_t leaderless = 0;
   std::set<std::string> lagging;
   for (const Group& group : groups) {
-    if (std::ranges::none_of(group.members, &GroupMember::online)) ++leaderless;
+    if (std::ranges::none_of(group.members, &GroupMember::online)) {
+      if (has_suspended_quorum(group, alarms))
+        problems.push_back(problem_of_failed(group));
+      else
+        ++leaderless;
+    }
     for (const GroupMember& member : group.members)
       if (member.online && member.match + notable_lag < group.commit) lagging.insert(member.name);
   }
@@ -242,7 +266,7 @@ std::vector<Problem> find_problems(const Observations& observed) {
     add_node_problems(node, observed, problems);
   for (const NodeAlarm& alarm : observed.alarms)
     problems.push_back(problem_of_alarm(alarm));
-  add_group_problems(observed.groups, problems);
+  add_group_problems(observed.groups, observed.alarms, problems);
   for (const AuthOutage& outage : observed.survey.auth_outages)
     problems.push_back(problem_of_outage(outage));
   for (const FailedShovel& shovel : observed.shovels)

@@ -15,7 +15,7 @@ struct ReportFailure : Query<proto::GroupRequest, proto::FailureReport> {
 struct ReadSuspended : Query<proto::GroupRequest, proto::GroupReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/ReadSuspended";
 };
-// Asks the suspended leader of that term to propose a reset, followed by the given entry.
+// Asks the suspended leader of that term to commit a reset, followed by the given entry.
 struct ResetGroup : Query<proto::GroupRequest, proto::GroupReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/ResetGroup";
 };

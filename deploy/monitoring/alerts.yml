@@ -67,7 +67,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot apply the log of Raft group {{ $labels.group }}, and no other replica has repaired it. 'warrenctl diagnose' names its queues and the next step."
-          runbook_url: docs/monitor/troubleshooting.md#a-suspended-replica
+          runbook_url: docs/monitor/troubleshooting.md#group_failed
 
       - alert: WarrenScaledDownWithoutLeave
         expr: max without (instance, pod) (warren_members_without_pod) > 0

@@ -128,11 +128,11 @@ void give_up_group(peers::Wire& wire, const catalog::Snapshot& catalog, GroupId 
     const proto::FailureReport& leader = *reported_leader(reports);
     proto::GroupRequest request = group_request(group, entry_after_reset(reports, roster));
     request.set_term(leader.led_term());
-    wire.ask<peers::ResetGroup>(NodeId(leader.node()), request, group_request_limit,
-                                [done](const auto& reply) {
-                                  const Result<std::string> data = data_of(reply);
-                                  done(data ? Result<void>() : std::unexpected(data.error()));
-                                });
+    wire.ask<peers::ResetGroup>(
+        NodeId(leader.node()), request, group_request_limit, [done](const auto& reply) {
+          if (reply && reply->error().empty()) return done({});
+          done(fail(ReplyCode::precondition_failed, reply ? reply->error() : undecided_reset));
+        });
   };
   peers::ask_all<peers::ReportFailure>(wire, group_request(group), failure_report_limit,
                                        std::move(reset));

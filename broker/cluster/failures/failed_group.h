@@ -14,6 +14,10 @@
 
 namespace warren::cluster {
 
+inline constexpr char undecided_reset[] =
+    "the group did not answer in time, and may still be given up: run 'warrenctl diagnose', and "
+    "check its queues before you restore them";
+
 // Pure.
 inspect::FailedGroup judge_failure(const std::vector<proto::FailureReport>& reports,
                                    const catalog::Roster& roster);
@@ -23,7 +27,8 @@ void examine_group(peers::Wire& wire, const catalog::Snapshot& catalog, GroupId 
 // `read` is an encoded queue::BackupRead, and the result an encoded queue::BackupPage.
 void read_suspended_replica(peers::Wire& wire, NodeId node, GroupId group, const std::string& read,
                             Done<std::string> done);
-// Succeeds once the reset is proposed. Fails unless the newest state still ends at `saved_through`.
+// Succeeds once the reset is committed. Fails unless the newest state still ends at
+// `saved_through`.
 void give_up_group(peers::Wire& wire, const catalog::Snapshot& catalog, GroupId group,
                    EntryIndex saved_through, Done<void> done);
 

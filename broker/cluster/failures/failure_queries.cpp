@@ -126,13 +126,18 @@ void reset_group(Lane& lane, const proto::GroupRequest& request, const RespondFo
   const auto status = lane.groups().status(id);
   const auto entry =
       std::make_shared<const std::string>(std::string(raft_group::reset_marker) + request.data());
+  constexpr char has_changed[] = "the group has just changed: run the command again";
   // An entry that is not applied yet may be another reset, after which clients could be confirmed.
   if (!is_suspended_queue_group(lane, id) || lane.groups().find(id)->has_snapshot_under_way() ||
-      status->term.value != request.term() || status->applied != status->last ||
-      driver.propose(raft_group::raft_id(id), entry).outcome != raft::ProposeOutcome::proposed)
-    return respond(group_error("the group has just changed: run the command again"));
+      status->term.value != request.term() || status->applied != status->last)
+    return respond(group_error(has_changed));
+  const raft::ProposeResult proposed = driver.propose(raft_group::raft_id(id), entry);
+  if (proposed.outcome != raft::ProposeOutcome::proposed) return respond(group_error(has_changed));
   runtime::log_warning("group {}: an operator gives up its state, so its queues restart empty", id);
-  respond({});
+  lane.failures().await_reset(
+      id, proposed, lane.reactor().now(), [respond](const Result<void>& done) {
+        respond(done ? proto::GroupReply() : group_error(done.error().text));
+      });
 }
 
 template <typename Query>

@@ -5,9 +5,12 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/catalog/failed_groups.h"
+#include "broker/cluster/failures/failed_group.h"
+#include "broker/inspect/suspension_alarm.h"
 #include "broker/runtime/log.h"
 
 namespace warren::cluster {
@@ -19,6 +22,8 @@ constexpr Milliseconds failure_look_period{500};
 constexpr std::chrono::seconds failure_report_period{10}, failure_log_period{600};
 // A suspended leader hands over within a few heartbeats if any other voter is not suspended.
 constexpr Milliseconds handover_time{1000};
+// Shorter than the operator's node waits for the answer.
+constexpr std::chrono::seconds reset_time_limit{15};
 
 std::string contents_of(GroupId group, const catalog::Snapshot& catalog) {
   if (group == catalog_group_id)
@@ -38,15 +43,13 @@ std::string describe_suspension(const raft_group::Suspension& suspension,
                                 const catalog::Snapshot& catalog) {
   const raft_group::Failure& failure = *suspension.current();
   return fmt::format(
-      "The replica of group {} is suspended, because {} log entry {} {}; the group has {}. Its "
-      "data "
-      "is kept, and a working replica repairs it if there is one. If this lasts, report the bug "
-      "with "
-      "the node's log, and install a corrected version. If you cannot wait, {}.",
-      failure.group, failure.step.is_snapshot ? "loading the snapshot at" : "applying",
-      failure.step.index.value,
+      "{}, because {} log entry {} {}; the group has {}{}, and a working replica repairs it if "
+      "there is one. If this lasts, report the bug with the node's log, and install a corrected "
+      "version. If you cannot wait, {}.",
+      inspect::suspension_alarm_start(failure.group),
+      failure.step.is_snapshot ? "loading the snapshot at" : "applying", failure.step.index.value,
       failure.crashes > 0 ? "keeps crashing the node" : "has failed (" + suspension.error() + ")",
-      contents_of(failure.group, catalog),
+      contents_of(failure.group, catalog), inspect::suspension_advice_start,
       failure.group == catalog_group_id
           ? "run 'warrenctl export_definitions' on this node, and import them into a new cluster"
           : fmt::format(
@@ -57,6 +60,7 @@ std::string describe_suspension(const raft_group::Suspension& suspension,
 }  // namespace
 
 void FailureWatch::tick(BootTime now) {
+  finish_resets(now);
   if (now < next_look_) return;
   next_look_ = now + failure_look_period;
   std::erase_if(suspended_, [this](const auto& one) {
@@ -76,6 +80,35 @@ void FailureWatch::tick(BootTime now) {
       with_.define(
           catalog::DeleteParameter{"", catalog::internal_component, catalog::failure_mark(id)});
   }
+}
+
+void FailureWatch::await_reset(GroupId group, const raft::ProposeResult& entry, BootTime now,
+                               Done<void> done) {
+  resets_.push_back({group, entry, now + reset_time_limit, std::move(done)});
+}
+
+std::optional<Result<void>> FailureWatch::outcome_of(const Reset& reset, BootTime now) const {
+  const auto status = with_.groups.status(reset.group);
+  if (status && status->applied >= reset.entry.index) {
+    const auto term =
+        with_.groups.store().log().term(raft_group::raft_id(reset.group), reset.entry.index);
+    // The entry may already be compacted, but only a later leader can have replaced it.
+    if (term.value_or(status->term) == reset.entry.term) return Result<void>();
+    if (term)
+      return fail(ReplyCode::precondition_failed,
+                  "the group was not given up, because another leader has taken over: run "
+                  "'warrenctl diagnose' to see whether it works");
+  }
+  if (now < reset.deadline) return std::nullopt;
+  return fail(ReplyCode::internal_error, undecided_reset);
+}
+
+void FailureWatch::finish_resets(BootTime now) {
+  std::erase_if(resets_, [&](const Reset& reset) {
+    const auto outcome = outcome_of(reset, now);
+    if (outcome) reset.done(*outcome);
+    return outcome.has_value();
+  });
 }
 
 void FailureWatch::watch(GroupId id, const raft_group::Group& group, BootTime now) {

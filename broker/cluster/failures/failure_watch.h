@@ -1,10 +1,14 @@
 // FailureWatch: reports a lane's suspended replicas in the log and as alarms. It also decides which
-// of the groups that the lane leads are marked as failed in the catalog. Owned by its Lane.
+// of the groups that the lane leads are marked as failed in the catalog, and reports the outcomes
+// of resets. Owned by its Lane.
 #pragma once
 
 #include <functional>
 #include <map>
+#include <optional>
+#include <vector>
 
+#include "broker/base/done.h"
 #include "broker/cluster/lane/leader_locator.h"
 #include "broker/cluster/membership/node_status.h"
 
@@ -22,6 +26,9 @@ class FailureWatch {
 
   explicit FailureWatch(Parts parts) : with_(parts) {}
   void tick(BootTime now);
+  // Succeeds once that entry is committed. Fails if it is replaced, or is not decided in time.
+  void await_reset(GroupId group, const raft::ProposeResult& entry, BootTime now, Done<void> done);
+  void stop() { finish_resets(never); }
 
  private:
   struct Suspended {
@@ -29,10 +36,20 @@ class FailureWatch {
     BootTime leads_since = never;
   };
 
+  struct Reset {
+    GroupId group;
+    raft::ProposeResult entry;
+    BootTime deadline;
+    Done<void> done;
+  };
+
+  std::optional<Result<void>> outcome_of(const Reset& reset, BootTime now) const;
+  void finish_resets(BootTime now);
   void watch(GroupId id, const raft_group::Group& group, BootTime now);
 
   const Parts with_;
   std::map<GroupId, Suspended> suspended_;
+  std::vector<Reset> resets_;
   BootTime next_look_{};
 };
 

@@ -105,6 +105,7 @@ void Lane::start() {
 }
 
 void Lane::stop() {
+  failures_.stop();
   ticks_.stop();
   old_data_.stop();
   reads_.stop();

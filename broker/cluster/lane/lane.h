@@ -55,6 +55,7 @@ class Lane final : private raft::Transport {
   Sessions& sessions() { return sessions_; }
   LaneReads& reads() { return reads_; }
   ReplicaMover& mover() { return mover_; }
+  FailureWatch& failures() { return failures_; }
   // Limits the cache of entries to this fraction of its configured size.
   void divide_cache(std::size_t divisor);
 

@@ -2,7 +2,6 @@
 #include "broker/catalog/failed_groups.h"
 #include "broker/queue_group/session/session_moves.h"
 
-#include <fmt/format.h>
 #include <algorithm>
 #include <utility>
 
@@ -139,11 +138,8 @@ bool Sessions::take(GroupCommands given) {
 
 void Sessions::ask(GroupId group, queue_group::AnyQuery query, Ticket ticket) {
   if (has_failed(group) && may_refuse(query))
-    return outgoing_.notifications().answer(
-        ticket, fail(ReplyCode::internal_error,
-                     fmt::format("the queue is unavailable, because Raft group {} cannot apply its "
-                                 "log. An operator must run 'warrenctl diagnose'",
-                                 group)));
+    return outgoing_.notifications().answer(ticket,
+                                            std::unexpected(catalog::failed_group_error(group)));
   if (auto* to = session(group)) return to->ask(std::move(query), ticket, clock_.now());
   outgoing_.notifications().answer(ticket, fail(ReplyCode::internal_error, no_member));
 }

@@ -78,15 +78,15 @@ int give_up_group(const Options& options) {
     (void)std::fflush(stdout);
     std::getline(std::cin, name);
   }
-  const Answer begun =
+  const Answer reset =
       post(options, path, {{"cluster_name", name}, {"saved_through", group->at("saved_through")}});
-  if (!begun) return begun.error();
+  if (!reset) return reset.error();
   const int code = await(options.waiting(std::chrono::seconds(60)), [&]() -> std::string {
     const boost::json::value now = peek(options, path);
     const bool serves = json_util::member(now, "serves") == true;
-    return serves ? "" : "the group has not restarted yet";
+    return serves ? "" : "the group is given up, but has not restarted yet";
   });
-  if (code == exit_ok) say(options, "The group serves clients again.");
+  if (code == exit_ok) say(options, "The group is given up, and serves clients again.");
   return code;
 }
 

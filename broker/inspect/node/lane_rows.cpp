@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/catalog/failed_groups.h"
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/inspect/node/queue_watch.h"
 
@@ -80,7 +81,10 @@ std::vector<inspect::Group> groups_of(cluster::Lane& lane) {
   for (auto& listing : lane.groups().listing()) {
     const raft_group::Group& group = *lane.groups().find(listing.group);
     // A suspended leader serves nobody, so its group is listed as having none.
-    if (group.is_suspended() && std::exchange(listing.status.is_leader, false)) {
+    if (group.is_suspended() &&
+        (listing.status.is_leader ||
+         catalog::has_failure_mark(catalog_of(lane).parameters(), listing.group))) {
+      listing.status.is_leader = false;
       listing.status.leader = {};
       listing.progress.clear();
     }

@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/failed_groups.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/policy/order_argument.h"
@@ -269,6 +270,9 @@ Result<void> Topology::try_purge_queue(std::string_view name, const Then<std::ui
   if (catalog::is_stream(queue.arguments))
     return fail(ReplyCode::not_implemented,
                 "queue.purge not supported by stream queues " + resource_of(queue));
+  // It would time out, and still purge the queue when the group is resumed.
+  if (catalog::has_failure_mark(client_.context().catalog().parameters(), queue.group))
+    return std::unexpected(catalog::failed_group_error(queue.group));
   const std::string action = name_in_vhost("purge queue", queue.name, queue.vhost);
   auto purged = [this, name = queue.name, action,
                  then](const queue::Outcome& outcome) -> Result<void> {
@@ -309,6 +313,8 @@ Result<void> Topology::try_delete_queue(const QueueDeletion& deletion,
     then(0);
     return {};
   }
+  if (catalog::has_failure_mark(client_.context().catalog().parameters(), (*queue)->group))
+    return std::unexpected(catalog::failed_group_error((*queue)->group));
   auto deleted = [this, deletion, name = (*queue)->name,
                   then](const Result<std::uint64_t>& count) -> Result<void> {
     const bool is_gone = count || count.error().code == ReplyCode::not_found;

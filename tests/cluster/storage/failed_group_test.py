@@ -2,72 +2,27 @@
 
 import contextlib
 import json
+import re
+import signal
+from concurrent.futures import ThreadPoolExecutor
 
 import pika
 import pytest
-import timing
-from warren_cluster import BUILD, wait_until
+from injected_bug import (
+    BUGGY,
+    CRASHED,
+    SUSPENDED,
+    poison,
+    publish,
+    refusal,
+    restart_until,
+    start,
+    suspend,
+)
+from management import Management
+from warren_cluster import wait_until
 
-BUGGY = BUILD / "tests" / "cluster" / "line_protocol" / "warren-server-line"
-SUSPENDED = "The replica of group 1 is suspended"
-CRASHED = "Warren has crashed"
 LARGE = "x" * 3_000_000
-
-
-def start(fleet, count):
-    nodes = fleet.nodes[:count]
-    for node in nodes:
-        node.start(*fleet.founders(count), "warren.snapshot_after_bytes = 1048576",
-                   server=BUGGY)
-    for node in nodes:
-        node.ready()
-    nodes[0].fill(2)
-    return nodes
-
-
-def publish(node, queue, *bodies):
-    with node.connect() as connection:
-        channel = connection.channel()
-        channel.confirm_delivery()
-        for body in bodies:
-            channel.basic_publish("", queue, body, mandatory=True)
-
-
-def poison(node, body="inject-bug"):
-    """Returns the connection, whose close would wait for the message."""
-    connection = node.connect()
-    with contextlib.suppress(pika.exceptions.AMQPError):
-        connection.channel().basic_publish("", "q1", body)
-    return connection
-
-
-def restart_until(nodes, words, times=1):
-    """As a service manager does."""
-    def all_say_it():
-        for node in nodes:
-            if node.process.poll() is not None:
-                node.start(server=BUGGY)
-        return all(node.log().count(words) >= times for node in nodes)
-
-    wait_until(all_say_it, 3 * timing.HANG_S, what=words)
-
-
-def refusal(node, queue):
-    try:
-        node.bodies(queue)
-    except pika.exceptions.AMQPError as error:
-        return str(error)
-    return ""
-
-
-def suspend(members, client):
-    connection = poison(client)
-    restart_until(members, SUSPENDED)
-    for node in members:
-        assert node.ready().log().count(CRASHED) == 2
-    wait_until(lambda: any("group 1: marking it" in node.log() for node in members))
-    wait_until(lambda: "group 1 cannot apply its log" in refusal(client, "q1"))
-    return connection
 
 
 def test_the_other_groups_serve_and_one_corrected_node_repairs_the_rest(fleet):
@@ -84,6 +39,14 @@ def test_the_other_groups_serve_and_one_corrected_node_repairs_the_rest(fleet):
     assert two.bodies("q2") == "012"
     diagnosis = " ".join(two.ctl("diagnose", code=69).split())
     assert SUSPENDED in diagnosis and "queue 'q1'" in diagnosis and "save_group 1" in diagnosis
+    wait_until(lambda: "group_failed" in two.ctl("diagnose", code=69))
+    for command in "purge_queue", "delete_queue":
+        assert "group 1 cannot apply its log" in one.ctl(command, "q1", code=69)
+    with pytest.raises(pika.exceptions.AMQPError, match="group 1 cannot apply its log"):
+        one.connect().channel().queue_delete("q1")
+    assert "cannot apply its log" in one.ctl("move_queue", "q2", 1, code=65)
+    for node in nodes:
+        wait_until(lambda node=node: not node.rows("list_groups")[1]["leader"])
 
     three.kill().start().ready()
     for node in (one, two):
@@ -126,6 +89,66 @@ def test_a_group_is_saved_given_up_and_restored(fleet, tmp_path):
     three.start(server=BUGGY)
     assert two.ready().bodies("q1").replace(LARGE, "L") == "012L34"
     assert two.bodies("q2") == "012"
+
+
+@pytest.mark.slow
+def test_a_group_is_given_up_without_a_lost_member(fleet, tmp_path):
+    nodes = one, _, lost = start(fleet, 3)
+    suspend(nodes, one)
+    lost.kill()
+    one.says(f"{lost.name} is declared dead")
+    with ThreadPoolExecutor() as pool:
+        removal = pool.submit(one.ctl, "forget_cluster_node", lost.name)
+        wait_until(lambda: "nothing was changed" in one.ctl("give_up_group", 1, "no", code=65))
+        assert "Confirmed messages may be missing" in one.ctl("save_group", 1, tmp_path / "saved")
+        one.ctl("give_up_group", 1, "fleet")
+        removal.result()
+    one.ready().ctl("restore", "--vhost", "/", tmp_path / "saved")
+    assert one.bodies("q1") == "012"
+
+
+@pytest.mark.slow
+def test_giving_up_fails_if_corrected_nodes_take_over_first(fleet, faults):
+    nodes = start(fleet, 3)
+    suspend(nodes, nodes[0])
+    name = re.findall(r"group 1: the new leader is (\S+)", nodes[0].log())[-1]
+    (leader,) = (node for node in nodes if node.name == name)
+    others = [node for node in nodes if node is not leader]
+    # Behind a sync that hangs, the reset does not reach their disks.
+    for node in others:
+        (faults / f"{node.process.pid}.writes").touch()
+    connection = leader.connect()
+    connection.channel().basic_publish("", "q2", "3")
+    wait_until(lambda: leader.ctl("diagnose", code=69).count("#disk_stalled") == 2)
+    with ThreadPoolExecutor() as pool:
+        command = pool.submit(leader.ctl, "give_up_group", 1, "fleet", code=65)
+        leader.says("an operator gives up")
+        leader.process.send_signal(signal.SIGSTOP)
+        for node in others:
+            node.kill()
+        for node in others:
+            node.start()
+        wait_until(lambda: not refusal(others[0], "q1"))
+        leader.process.send_signal(signal.SIGCONT)
+        assert re.search("was not given up|may still be given up", command.result())
+    wait_until(lambda: others[0].bodies("q1") == "012inject-bug")
+
+
+def test_only_the_last_working_replica_is_quorum_critical(fleet):
+    nodes = *suspended, working = start(fleet, 3)
+    suspend(nodes, working)
+    working.ctl("await_online_quorum_plus_one")  # nothing holds up the upgrade
+    for node in suspended:
+        with (node.kill().data / "replica-failures").open("r+b") as file:
+            file.seek(80)  # the crashes of group 1: after a third, it accepts no repair
+            file.write(b"\3")
+    working.kill().start()
+    restart_until(suspended, SUSPENDED, times=2)
+    wait_until(lambda: not refusal(working, "q1"))
+    for node in suspended:
+        node.ready().ctl("await_online_quorum_plus_one")
+    answer = Management(working.port + 10000).ask("GET", "health/checks/node-is-quorum-critical")
+    assert answer.status == 503 and "q1" in [queue["name"] for queue in answer.body["queues"]]
 
 
 def test_a_failure_just_after_giving_up_suspends_the_group_again(fleet):

@@ -25,6 +25,7 @@
 #include "broker/base/result.h"
 #include "broker/config/listener_names.h"
 #include "broker/inspect/inspector.h"
+#include "broker/inspect/suspension_alarm.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
@@ -84,20 +85,25 @@ json::object critical_queue_json(const inspect::Queue& queue) {
           {"type", "rabbit_quorum_queue"}};
 }
 
-// Would the group lose its quorum without that node?
+// Would the group lose its quorum, or its last working voter, without that node? A suspended
+// replica votes and stores entries, but cannot serve clients.
 bool depends_on(const inspect::Group& group, std::string_view node,
-                const std::set<std::string>& running) {
+                const std::set<std::string>& running, std::span<const inspect::NodeAlarm> alarms) {
   std::size_t voters = 0, others = 0;
-  bool is_there = false;
+  bool is_there = false, works_there = false, works_elsewhere = false;
   for (const inspect::GroupMember& member : group.members) {
     if (!member.voter) continue;
     ++voters;
-    if (member.name == node)
+    const bool works = !inspect::reports_suspension(alarms, member.name, group.id);
+    if (member.name == node) {
       is_there = true;
-    else if (running.contains(member.name) && (member.online || !has_leader(group)))
+      works_there = works;
+    } else if (running.contains(member.name) && (member.online || !has_leader(group))) {
       ++others;
+      works_elsewhere |= works;
+    }
   }
-  return is_there && voters > 1 && others <= voters / 2;
+  return is_there && voters > 1 && (others <= voters / 2 || (works_there && !works_elsewhere));
 }
 
 std::string lower_case(std::string text) {
@@ -279,9 +285,10 @@ awaitable<Response> get_quorum_critical(inspect::Inspector& inspector, Request r
   std::set<std::string> running;
   for (const inspect::Node& node : co_await collect<inspect::Node>(inspector, ""))
     if (node.running) running.insert(node.name);
+  const auto alarms = co_await collect<inspect::NodeAlarm>(inspector, "");
   std::set<GroupId> groups;
   for (const inspect::Group& group : co_await collect<inspect::Group>(inspector, ""))
-    if (depends_on(group, status.node, running)) groups.insert(group.id);
+    if (depends_on(group, status.node, running, alarms)) groups.insert(group.id);
   if (status.nodes == 1) co_return passed(inspector, {{"reason", "single node cluster"}});
   if (groups.empty()) co_return passed(inspector);
   if (auto refused = co_await reserve(request, memory_for_queue_check(inspector)))

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/catalog/failed_groups.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/awaitables.h"
@@ -136,8 +137,10 @@ awaitable<Response> put_queue_move(Context& context, Request request) {
   const std::int64_t* group = given != nullptr ? given->if_int64() : nullptr;
   if (group == nullptr || *group < 0 || *group > std::numeric_limits<std::int32_t>::max())
     co_return bad_request("group must be the number of a queue group, as in {\"group\": 3}");
-  catalog::MoveQueue command{request.at("vhost"), request.at("queue"),
-                             GroupId(static_cast<std::uint32_t>(*group))};
+  const GroupId target(static_cast<std::uint32_t>(*group));
+  if (catalog::has_failure_mark(context.catalog()->parameters(), target))
+    co_return bad_request("the target group cannot apply its log: run 'warrenctl diagnose'");
+  catalog::MoveQueue command{request.at("vhost"), request.at("queue"), target};
   co_return co_await change_queue_move(context, request, std::move(command));
 }
 

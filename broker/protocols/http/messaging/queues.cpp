@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "broker/base/done.h"
+#include "broker/catalog/failed_groups.h"
 #include "broker/config/settings.h"
 #include "broker/config/values.h"
 #include "broker/inspect/control_problems.h"
@@ -332,14 +333,17 @@ awaitable<Response> put_imported_queue(Context& context, Request request) {
 
 awaitable<Result<std::uint64_t>> remove_queue(Context& context, const Request& request,
                                               QueueId queue, bool if_unused, bool if_empty) {
-  return await_done<std::uint64_t>(
-      [=, actor = actor_of(request), service = context.service()](Done<std::uint64_t> done) {
-        if (!service || service->is_stopped())
-          return done(fail(ReplyCode::internal_error, "this node is not accepting clients"));
-        service->definitions().delete_queue(
-            queue, if_unused, if_empty,
-            service::audited_deletion(*service, actor, queue, std::move(done)));
-      });
+  return await_done<std::uint64_t>([=, actor = actor_of(request),
+                                    service = context.service()](Done<std::uint64_t> done) {
+    if (!service || service->is_stopped())
+      return done(fail(ReplyCode::internal_error, "this node is not accepting clients"));
+    if (const catalog::QueueInfo* info = service->catalog().queue(queue);
+        info != nullptr && catalog::has_failure_mark(service->catalog().parameters(), info->group))
+      return done(std::unexpected(catalog::failed_group_error(info->group)));
+    service->definitions().delete_queue(
+        queue, if_unused, if_empty,
+        service::audited_deletion(*service, actor, queue, std::move(done)));
+  });
 }
 
 std::span<const Route> queue_routes() {
