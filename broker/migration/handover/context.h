@@ -11,6 +11,7 @@
 
 #include "broker/migration/api.h"
 #include "broker/migration/broker_inventory.h"
+#include "broker/migration/handover/broker_probe.h"
 #include "broker/migration/types.h"
 
 namespace warren::migration {
@@ -25,7 +26,7 @@ struct HandoverSide {
 struct HandoverPlan {
   std::vector<std::string> source_changes;
   std::vector<std::string> obstacles;  // the links and shovels that will stay at the source
-  std::vector<std::string> kill_risks;
+  std::vector<std::string> kill_risks, notes;
 };
 
 struct HandoverReporter {
@@ -46,6 +47,7 @@ struct HandoverContext {
   std::set<std::string> cut_over;  // by earlier runs, which may have had other vhosts
   HandoverReporter reporter = {};
   std::chrono::milliseconds poll_interval{250};  // every time limit is a multiple of it
+  std::function<decltype(probe_broker)> probe = probe_broker;
 
   // Waits for one interval. Returns false after a request to stop.
   bool pause() const;

@@ -114,8 +114,13 @@ Outcome<> FederationHandover::add_to_plan(const std::string& vhost, HandoverPlan
       "A kill while the federation links of vhost '{}' move can leave them stopped at both ends. "
       "Their messages wait upstream until the command is run again.",
       vhost));
-  if (!from_rabbitmq || !(survey->has_exchange_links || flag_at(saved, "has_exchange_links")))
-    return {};
+  if (!survey->has_exchange_links && !flag_at(saved, "has_exchange_links")) return {};
+  if (const std::string name = text_at(context_.source.inventory.overview, "cluster_name");
+      name != text_at(context_.destination.inventory.overview, "cluster_name"))
+    plan.notes.push_back(fmt::format(
+        "The destination gets the cluster name '{}', which the exchange links of vhost '{}' need.",
+        name, vhost));
+  if (!from_rabbitmq) return {};
   const Outcome<json::value> limits =
       flag_at(saved, "limits_connections")
           ? member(saved, "limits")
@@ -123,7 +128,7 @@ Outcome<> FederationHandover::add_to_plan(const std::string& vhost, HandoverPlan
   if (!limits) return without_value(limits);
   plan.source_changes.push_back(fmt::format(
       "Vhost '{}' has a max-connections of 0 for about a second, while the connections of its "
-      "federation links are closed. Clients and shovels stay connected.",
+      "federation links are closed. Clients and shovels stay connected, but new ones are refused.",
       vhost));
   plan.kill_risks.push_back(fmt::format(
       "A kill while vhost '{}' has a max-connections of 0 leaves that limit at the source. Run the "
@@ -132,12 +137,14 @@ Outcome<> FederationHandover::add_to_plan(const std::string& vhost, HandoverPlan
   return {};
 }
 
-Outcome<> FederationHandover::run(const std::string& vhost) {
+Outcome<> FederationHandover::run(const std::string& vhost, const std::string& exchange_obstacle) {
   if (const json::value saved = checkpoint_.handover(vhost); saved.is_object())
     if (auto resumed = move(vhost, saved.get_object()); !resumed) return resumed;
   if (!policies_.contains(vhost)) return {};
-  const auto survey = LinkSurvey::of(context_, vhost, policies_[vhost], true);
+  auto survey = LinkSurvey::of(context_, vhost, policies_[vhost], true);
   if (!survey) return without_value(survey);
+  if (survey->has_exchange_links && !exchange_obstacle.empty())
+    survey->leave_all(exchange_obstacle);
   for (const auto& [row, why] : survey->left) {
     const Outcome<bool> is_copied = context_.copy_paused(row);
     if (!is_copied) return without_value(is_copied);

@@ -28,8 +28,9 @@ class FederationHandover {
 
   // Changes neither broker.
   Outcome<> add_to_plan(const std::string& vhost, HandoverPlan& plan) const;
+  // With an `exchange_obstacle`, the links stay if one of them is an exchange link.
   // REQUIRES: the destination has the vhost's policies, exchanges, queues and bindings.
-  Outcome<> run(const std::string& vhost);
+  Outcome<> run(const std::string& vhost, const std::string& exchange_obstacle = "");
   // Reports the upstreams that the source has got since run(). Returns the vhosts in which it
   // still has one.
   Outcome<std::set<std::string>> finish();

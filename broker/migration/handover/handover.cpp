@@ -13,8 +13,11 @@ Outcome<HandoverPlan> plan_handover(const HandoverSide& source, const HandoverSi
                                     const std::vector<std::string>& vhosts) {
   Checkpoint checkpoint(destination.api, source.inventory.cluster,
                         destination.inventory.definitions);
-  const HandoverContext context{
-      source, destination, {vhosts.begin(), vhosts.end()}, checkpoint.cut_over()};
+  const HandoverContext context{source,
+                                destination,
+                                {vhosts.begin(), vhosts.end()},
+                                checkpoint.cut_over(),
+                                {.keep_going = [] { return true; }}};
   FederationHandover links(context, checkpoint);
   links.load_policies(items_of(member(source.inventory.definitions, "policies")));
   HandoverPlan plan;
@@ -23,6 +26,10 @@ Outcome<HandoverPlan> plan_handover(const HandoverSide& source, const HandoverSi
     if (done) done = links.add_to_plan(vhost, plan);
   if (done) done = ShovelHandover(context).add_to_plan(plan);
   if (!done) return std::unexpected(done.error());
+  if (!plan.source_changes.empty())
+    plan.notes.emplace_back(
+        "Whether links and shovels can connect from the destination is known only at the cutover. "
+        "If one cannot, it stays at the source.");
   return plan;
 }
 
@@ -53,7 +60,8 @@ void Handover::take_parameters(json::object& definitions) {
 Outcome<> Handover::cut_over() {
   Outcome<> done = prepare();
   for (const std::string& vhost : context_.vhosts)
-    if (done && context_.reporter.keep_going()) done = links_.run(vhost);
+    if (done && context_.reporter.keep_going())
+      done = links_.run(vhost, shovels_.publisher_obstacle(vhost));
   return done ? shovels_.run() : done;
 }
 

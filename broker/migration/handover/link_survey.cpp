@@ -140,11 +140,14 @@ Outcome<LinkSurvey> LinkSurvey::of(const HandoverContext& context, const std::st
   const Outcome<std::string> why = vhost_obstacle(
       context, vhost, is_imported ? policies : json::array(), survey.has_exchange_links);
   if (!why) return std::unexpected(why.error());
-  if (why->empty()) return survey;
-  for (const json::value& row : survey.upstreams)
-    survey.left.push_back({row, *why});
-  survey.upstreams.clear();
+  if (!why->empty()) survey.leave_all(*why);
   return survey;
+}
+
+void LinkSurvey::leave_all(const std::string& reason) {
+  for (const json::value& row : upstreams)
+    left.push_back({row, reason});
+  upstreams.clear();
 }
 
 }  // namespace warren::migration

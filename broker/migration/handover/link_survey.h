@@ -28,6 +28,7 @@ struct LinkSurvey {
   // have them too.
   static Outcome<LinkSurvey> of(const HandoverContext& context, const std::string& vhost,
                                 const json::array& policies, bool is_imported);
+  void leave_all(const std::string& reason);
 };
 
 }  // namespace warren::migration

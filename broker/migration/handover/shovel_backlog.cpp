@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/shovel/definition.h"
+
 namespace warren::migration {
 
 namespace {
@@ -29,25 +31,73 @@ Outcome<std::set<std::string>> private_queues(const Api& source, const SourceSho
   return names;
 }
 
+// Whether RabbitMQ lists the shovel's channels, and none has a message in transit.
+Outcome<bool> has_settled_channels(const Api& source, const SourceShovel& one) {
+  for (const std::string& name : one.connections) {
+    const auto channels =
+        get_if_present(source, fmt::format("connections/{}/channels", escaped(name)));
+    if (!channels) return std::unexpected(channels.error());
+    const auto is_settled = [](const json::value& channel) {
+      return count_at(channel, "messages_unacknowledged") == 0u &&
+             count_at(channel, "messages_unconfirmed") == 0u;
+    };
+    if (items_of(*channels).empty() || !std::ranges::all_of(items_of(*channels), is_settled))
+      return false;
+  }
+  return !one.connections.empty();
+}
+
 }  // namespace
 
 Outcome<bool> ShovelBacklog::is_forwarded(const HandoverContext& context, const SourceShovel& one,
                                           const json::value& status) {
   if (one.condition == StopCondition::empty_queue) return has_empty_queue(context.source.api, one);
-  if (one.condition == StopCondition::idle) return is_idle(context, status);
-  return one.condition == StopCondition::none || status.is_null() || !is_stalled_shovel(status);
+  if (one.condition == StopCondition::none) return true;
+  if (one.condition == StopCondition::remote_queue && has_empty_remote_queue(context, one))
+    return true;
+  return is_idle(context, one, status);
 }
 
-bool ShovelBacklog::is_idle(const HandoverContext& context, const json::value& status) {
-  // 2 s, and the 5 s by which Warren's counters lag.
-  const int idle_polls = context.source.inventory.is_rabbitmq() ? 8 : 28;
-  const auto now = std::chrono::steady_clock::now();
+// AMQP does not tell a queue's type. But reading does not empty a stream, and RabbitMQ, whose count
+// of a stream's records lags, reports no consumers for one.
+bool ShovelBacklog::has_empty_remote_queue(const HandoverContext& context,
+                                           const SourceShovel& one) {
+  constexpr std::chrono::seconds timeout{5};
+  constexpr int polls_between_probes = 4;
+  const auto definition = shovel::read_definition(member(one.row, "value"));
+  if (!definition || Clock::now() < next_probe_) return false;
+  std::string error;
+  for (Uri uri : definition->source.uris) {
+    if (uri.host.empty() || !context.reporter.keep_going()) return false;
+    uri.vhost = one.from.vhost;
+    const Outcome<ProbedQueue> queue = context.probe(uri, one.queue, timeout);
+    next_probe_ = Clock::now() + polls_between_probes * context.poll_interval;
+    if (queue) return queue->ready_messages == 0 && queue->consumers > 0;
+    error = queue.error();
+  }
+  next_probe_ = Clock::time_point::max();
+  context.reporter.warn(
+      fmt::format("{} stops at the source only when it is idle, because this command cannot check "
+                  "whether it reads a stream: {}",
+                  one.title, error));
+  return false;
+}
+
+Outcome<bool> ShovelBacklog::is_idle(const HandoverContext& context, const SourceShovel& one,
+                                     const json::value& status) {
+  // 2 s, and the 5 s by which Warren's counters and RabbitMQ's channel statistics lag.
+  const auto quiet = 8 * context.poll_interval, lag = 20 * context.poll_interval;
+  const Clock::time_point now = Clock::now();
   const bool is_waiting = is_stalled_shovel(status) || count_at(status, "pending") > 0u;
   const auto count = is_waiting ? std::nullopt : count_at(status, "forwarded");
-  if (std::exchange(forwarded_, count) == count && count)
-    return now - idle_since_ >= idle_polls * context.poll_interval;
-  idle_since_ = now;
-  return false;
+  if (std::exchange(forwarded_, count) != count || !count) {
+    idle_since_ = now;
+    return false;
+  }
+  // Only Warren counts unconfirmed messages as pending.
+  if (!context.source.inventory.is_rabbitmq()) return now - idle_since_ >= quiet + lag;
+  if (now - idle_since_ < quiet || now - created_ < quiet + lag) return false;
+  return has_settled_channels(context.source.api, one);
 }
 
 Outcome<bool> ShovelBacklog::has_empty_queue(const Api& source, const SourceShovel& one) {

@@ -20,11 +20,15 @@ class ShovelBacklog {
                              const json::value& status);
 
  private:
-  bool is_idle(const HandoverContext& context, const json::value& status);
+  using Clock = std::chrono::steady_clock;
+
+  bool has_empty_remote_queue(const HandoverContext& context, const SourceShovel& one);
+  Outcome<bool> is_idle(const HandoverContext& context, const SourceShovel& one,
+                        const json::value& status);
   Outcome<bool> has_empty_queue(const Api& source, const SourceShovel& one);
 
   std::optional<std::uint64_t> forwarded_;
-  std::chrono::steady_clock::time_point idle_since_;
+  Clock::time_point created_ = Clock::now(), idle_since_, next_probe_;
   std::set<std::string> emptied_;  // the queues that were empty at some look
 };
 

@@ -11,7 +11,7 @@ namespace {
 
 // How long the migration waits for backlogs, while it forwards nothing itself.
 int backlog_polls(const HandoverContext& context) {
-  return context.source.inventory.is_rabbitmq() ? 20 : 60;  // 5 s, or 15 s for slower counters
+  return context.source.inventory.is_rabbitmq() ? 40 : 60;  // 10 s, or 15 s for slower counters
 }
 
 Outcome<> stop_shovel(const HandoverSide& side, const json::value& row) {
@@ -22,8 +22,27 @@ Outcome<> stop_shovel(const HandoverSide& side, const json::value& row) {
   return side.api.remove(parameter_path(row));
 }
 
-bool may_have_backlog(const SourceShovel& one) {
-  return one.condition == StopCondition::empty_queue || one.condition == StopCondition::idle;
+const char* stop_moment(const SourceShovel& one) {
+  if (one.follows_publishers)
+    return "at the end, when its successor runs, the clients have left, and its queue is empty";
+  if (one.condition == StopCondition::none)
+    return "at the cutover, when its successor runs at the destination";
+  if (one.condition == StopCondition::remote_queue)
+    return "when its successor runs and it has no backlog. To see that, this command logs in with "
+           "its src-uri";
+  if (one.condition == StopCondition::idle)
+    return "when its successor runs and it is idle, because its backlog cannot be listed. Until "
+           "then, messages may arrive twice";
+  return "when its successor runs and its queue is empty. Until then, messages may arrive twice";
+}
+
+constexpr const char* follower_consequence =
+    ". Until it has moved, it misses what clients publish at the destination, and the links and "
+    "shovels that may feed it stay too";
+
+// For a shovel that stays at the source.
+bool misses_messages(const SourceShovel& one) {
+  return one.follows_publishers && one.is_running && !one.has_successor;
 }
 
 std::string backlog_warning(const SourceShovel& one) {
@@ -36,29 +55,27 @@ std::string backlog_warning(const SourceShovel& one) {
 }  // namespace
 
 Outcome<> ShovelHandover::add_to_plan(HandoverPlan& plan) const {
-  const Outcome<Shovels> all = survey_shovels(context_);
+  const Outcome<Shovels> all = await_survey();
   if (!all) return without_value(all);
+  bool moves_at_cutover = false;
   for (const SourceShovel& one : *all) {
     if (is_paused_parameter(one.row)) continue;
     if (!one.obstacle.empty()) {
-      plan.obstacles.push_back(
-          fmt::format("The {} stays at the source: {}.", one.title, one.obstacle));
+      plan.obstacles.push_back(fmt::format("The {} stays at the source: {}{}.", one.title,
+                                           one.obstacle,
+                                           misses_messages(one) ? follower_consequence : ""));
       continue;
     }
-    const char* when = "at the cutover, when its successor runs at the destination";
-    if (one.follows_publishers)
-      when = "at the end, when its successor runs, the clients have left, and its queue is empty";
-    else if (may_have_backlog(one))
-      when = "when its successor runs and it has no backlog. Until then, messages may arrive twice";
-    plan.source_changes.push_back(
-        fmt::format("The {} is {} {}.", one.title,
-                    context_.source.inventory.is_rabbitmq() ? "deleted" : "paused", when));
-    if (!one.follows_publishers)
-      plan.kill_risks.push_back(fmt::format(
-          "A kill at the cutover can leave {} running at both ends, which {} its messages until "
-          "the command is run again.",
-          one.title, may_have_backlog(one) ? "may duplicate" : "share"));
+    plan.source_changes.push_back(fmt::format(
+        "The {} is {} {}.", one.title,
+        context_.source.inventory.is_rabbitmq() ? "deleted" : "paused", stop_moment(one)));
+    moves_at_cutover |= !one.follows_publishers;
   }
+  if (moves_at_cutover)
+    plan.kill_risks.emplace_back(
+        "A kill at the cutover can leave shovels running at both ends until the command is run "
+        "again. They share the messages of a queue, and duplicate those of an exchange or a "
+        "stream.");
   return {};
 }
 
@@ -78,6 +95,12 @@ Outcome<> ShovelHandover::start_followers() {
   if (!has_work()) return {};
   const Outcome<Shovels> all = survey();
   return all ? start(*all, true) : without_value(all);
+}
+
+std::string ShovelHandover::publisher_obstacle(const std::string& vhost) const {
+  const auto found = left_followers_.find(vhost);
+  if (found == left_followers_.end()) return "";
+  return fmt::format("{} could then miss messages. Move or delete that one first", found->second);
 }
 
 Outcome<> ShovelHandover::run() {
@@ -121,9 +144,9 @@ Outcome<bool> ShovelHandover::finish(std::set<std::string> busy_vhosts) {
   return !stopped_.empty();
 }
 
-// Gives a shovel that was just created some time to start.
-Outcome<ShovelHandover::Shovels> ShovelHandover::survey() {
-  constexpr int max_polls = 20;
+// Gives a shovel that was just created some time to start and to appear in the statistics.
+Outcome<ShovelHandover::Shovels> ShovelHandover::await_survey() const {
+  constexpr int max_polls = 40;
   const auto is_starting = [this](const SourceShovel& one) {
     return one.is_starting && !left_.contains(one.title);
   };
@@ -132,6 +155,11 @@ Outcome<ShovelHandover::Shovels> ShovelHandover::survey() {
        all && polls < max_polls && std::ranges::any_of(*all, is_starting) && context_.pause();
        ++polls)
     all = survey_shovels(context_);
+  return all;
+}
+
+Outcome<ShovelHandover::Shovels> ShovelHandover::survey() {
+  Outcome<Shovels> all = await_survey();
   if (!all) return all;
   stopped_.clear();
   for (const SourceShovel& one : *all) {
@@ -149,6 +177,8 @@ Outcome<> ShovelHandover::start(const Shovels& all, bool followers) {
         started_.contains(one.title) || !(one.row.is_null() || loaded_.contains(one.title)))
       continue;
     Outcome<std::string> why = one.obstacle;
+    if (why->empty() && !one.has_successor && !followers && one.feeds_exchange)
+      why = publisher_obstacle(one.to.vhost);
     // Storing a successor again would restart it, and delete its private queue.
     if (why->empty() && !one.has_successor)
       why = store_parameter(context_.destination.api, one.successor);
@@ -285,7 +315,9 @@ Outcome<> ShovelHandover::leave(const SourceShovel& one, const std::string& why)
   const Outcome<bool> is_copied = one.row.is_null() ? false : context_.copy_paused(one.successor);
   if (!is_copied || (*is_copied && is_paused_parameter(one.row))) return without_value(is_copied);
   left_.insert(one.title);
-  context_.reporter.report_omission(fmt::format("{} has not moved: {}", one.title, why));
+  if (misses_messages(one)) left_followers_.emplace(one.from.vhost, one.title);
+  context_.reporter.report_omission(fmt::format("{} has not moved: {}{}", one.title, why,
+                                                misses_messages(one) ? follower_consequence : ""));
   return {};
 }
 

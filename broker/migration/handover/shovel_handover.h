@@ -31,6 +31,8 @@ class ShovelHandover {
 
   // Starts the successors of the shovels that follow publishers.
   Outcome<> start_followers();
+  // After that: why a link or shovel that publishes to this vhost must stay. Empty if it can move.
+  std::string publisher_obstacle(const std::string& vhost) const;
   // Starts all successors, and stops the originals that do not follow publishers.
   Outcome<> run();
   // Stops the remaining originals, or reports them. `busy_vhosts` may still have publishers at the
@@ -43,6 +45,7 @@ class ShovelHandover {
  private:
   using Shovels = std::vector<SourceShovel>;
 
+  Outcome<Shovels> await_survey() const;
   Outcome<Shovels> survey();
   Outcome<> start(const Shovels& all, bool followers);
   Outcome<StartProblems> find_problems(const Shovels& shovels) const;
@@ -59,6 +62,7 @@ class ShovelHandover {
   std::map<std::string, ShovelBacklog> started_;  // these run at both ends
   std::set<std::string> stopped_;                 // since the last survey
   std::set<std::string> own_clients_;
+  std::map<std::string, std::string> left_followers_;  // a title, by the vhost that it reads
 };
 
 }  // namespace warren::migration

@@ -1,6 +1,7 @@
 #include "broker/migration/handover/shovel_survey.h"
 
 #include <algorithm>
+#include <boost/url/pct_string_view.hpp>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -20,17 +21,37 @@ struct ShovelListings {
   bool destination_has_statuses = false;
 };
 
+std::string consumed_queue_name(const json::value& value) {
+  const std::string address = text_at(value, "src-address");
+  if (address.empty()) return text_at(value, "src-queue");
+  const std::string last = address.substr(address.rfind('/') + 1);
+  // Only this form of address is percent-encoded.
+  const auto encoded = boost::urls::make_pct_string_view(last);
+  return address.starts_with("/queues/") && encoded ? encoded->decode() : last;
+}
+
 // The source's row for the queue that the shovel consumes, or null.
 Outcome<json::value> consumed_queue(const Api& source, const SourceShovel& one) {
-  const json::value& value = member(one.row, "value");
-  const std::string address = text_at(value, "src-address");
-  std::string name = escaped(text_at(value, "src-queue"));
-  // Only this form of address is percent-encoded.
-  if (const std::string last = address.substr(address.rfind('/') + 1); name.empty())
-    name = address.starts_with("/queues/") ? last : escaped(last);
-  if (!one.from.is_at_source || name.empty()) return json::value();
-  return get_if_present(
-      source, fmt::format("queues/{}/{}?disable_stats=true", escaped(one.from.vhost), name));
+  if (!one.from.is_at_source || one.queue.empty()) return json::value();
+  return get_if_present(source, fmt::format("queues/{}/{}?disable_stats=true",
+                                            escaped(one.from.vhost), escaped(one.queue)));
+}
+
+std::set<std::string> connections_of(const ShovelListings& listings, const SourceShovel& one) {
+  std::set<std::string> names;
+  for (const ListedConnection& connection : listings.connections)
+    for (const UriTarget* end : {&one.from, &one.to})
+      if (end->is_at_source && connection.vhost == end->vhost &&
+          connection.label == std::string(shovel_label_prefix) + one.name)
+        names.insert(connection.name);
+  return names;
+}
+
+// RabbitMQ's `forwarded` count also stands still while a shovel waits for confirms. Only the
+// statistics of its channels show that.
+bool hides_backlog(const HandoverContext& context, const SourceShovel& one) {
+  return one.condition == StopCondition::idle && context.source.inventory.is_rabbitmq() &&
+         one.connections.empty();
 }
 
 Outcome<> choose_stop_condition(const Api& source, SourceShovel& one) {
@@ -51,7 +72,7 @@ Outcome<> choose_stop_condition(const Api& source, SourceShovel& one) {
     one.condition =
         one.from.is_at_source && address.empty() ? StopCondition::empty_queue : StopCondition::idle;
   else if (!one.from.is_at_source)
-    one.condition = StopCondition::not_blocked;
+    one.condition = StopCondition::remote_queue;
   return {};
 }
 
@@ -95,7 +116,8 @@ std::string shovel_obstacle(const HandoverContext& context, const ShovelListings
   const json::value status = shovel_status(listings.statuses, one.row);
   if (!listings.statuses.is_null() && !is_connected_shovel(status))
     return "it is not running at the source. Run the command again when it is, or delete it";
-  if (one.condition == StopCondition::idle && !count_at(status, "forwarded"))
+  if (hides_backlog(context, one) ||
+      (one.condition == StopCondition::idle && !count_at(status, "forwarded")))
     return "the source does not report whether it has a backlog, which would be lost with it. "
            "Start it at the destination, and delete it at the source when it has caught up";
   return "";
@@ -106,11 +128,16 @@ Outcome<> examine_shovel(const HandoverContext& context, const ShovelListings& l
   one.successor = one.row;
   if (one.from.moves) one.successor.at("value").at("src-uri") = one.from.successor;
   if (one.to.moves) one.successor.at("value").at("dest-uri") = one.to.successor;
+  one.queue = consumed_queue_name(member(one.row, "value"));
+  one.connections = connections_of(listings, one);
   if (auto chosen = choose_stop_condition(context.source.api, one); !chosen) return chosen;
   one.obstacle = shovel_obstacle(context, listings, one);
   const json::value status = shovel_status(listings.statuses, one.row);
+  one.is_running = listings.statuses.is_null() || is_connected_shovel(status);
   one.is_starting =
       !listings.statuses.is_null() && (status.is_null() || text_at(status, "state") == "starting");
+  // RabbitMQ shows the label of a new connection up to 5 s late.
+  one.is_starting |= hides_backlog(context, one) && (one.from.is_at_source || one.to.is_at_source);
   const auto there = get_if_present(context.destination.api, parameter_path(one.row));
   if (!there || there->is_null() || is_paused_parameter(*there)) return without_value(there);
   one.has_successor = has_same_settings(*there, one.successor);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,22 +15,25 @@ namespace warren::migration {
 
 // What shows that stopping a shovel loses nothing, once its successor runs.
 enum class StopCondition : std::uint8_t {
-  none,         // both consume the same queue
-  not_blocked,  // the same, unless that queue, which is on another broker, is a stream
-  empty_queue,  // the source lists the queue that would be deleted with the shovel
-  idle          // its backlog cannot be listed, so its counter must stand still
+  none,          // both consume the same queue
+  remote_queue,  // another broker shows that its queue is empty, or else as for `idle`
+  empty_queue,   // the source lists the queue that would be deleted with the shovel
+  idle           // its backlog cannot be listed, so its counter must stand still
 };
 
 struct SourceShovel {
   std::string title, name;
   json::value row, successor;  // null for a static shovel, and for one of another vhost
   UriTarget from, to;
+  std::string queue;                  // the name of the one that it consumes, if any
+  std::set<std::string> connections;  // the names of those that it has to the source
   StopCondition condition = StopCondition::none;
   // It gets only what is published to its own broker, so each broker with publishers needs it.
   bool follows_publishers = false;
   bool feeds_exchange = false;  // it may publish to an exchange of `to.vhost` at the source
   bool is_own_client = false;   // it connects to a migrated vhost of the source over the network
   bool is_starting = false;     // at the source
+  bool is_running = false;      // at the source, as far as it reports that
   bool has_successor = false;   // the destination has it already, and has not paused it
   std::string obstacle;         // why it must stay at the source
 };

@@ -3,17 +3,15 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/io_context.hpp>
 #include <charconv>
 #include <chrono>
 #include <iterator>
 #include <map>
-#include <memory>
 #include <thread>
 #include <utility>
 
 #include "broker/migration/definition_sync.h"
+#include "broker/migration/handover/broker_probe.h"
 #include "broker/migration/handover/handover.h"
 #include "broker/migration/loss_check.h"
 #include "broker/migration/saved/saved_markers.h"
@@ -28,25 +26,11 @@ constexpr std::uint64_t usual_replicas = 3;
 // RabbitMQ lists the sizes of its queues this much later.
 constexpr std::chrono::seconds statistics_lag{6};
 
-asio::awaitable<Outcome<>> log_in_and_out(Uri uri) {
-  shovel::Channel channel(std::make_shared<shovel::AsyncEvent>(co_await asio::this_coro::executor),
-                          nullptr, migration_name);
-  if (const Outcome<> opened = co_await channel.open(std::move(uri)); !opened)
-    co_return fault("the source, {}", opened.error());
-  co_await channel.disconnect();
-  co_return Outcome<>();
-}
-
 Outcome<> check_source_login(Uri uri, const std::string& vhost) {
   uri.vhost = vhost;
-  asio::io_context io(1);
-  Outcome<> result;
-  asio::co_spawn(io, log_in_and_out(std::move(uri)), [&](const std::exception_ptr&, Outcome<> one) {
-    result = std::move(one);
-    io.stop();
-  });
-  io.run();
-  return result;
+  const Outcome<ProbedQueue> answer = probe_broker(uri, "", std::chrono::minutes(1));
+  if (!answer) return fault("the source, {}", answer.error());
+  return {};
 }
 
 json::array in_vhost(const json::array& entries, const std::string& vhost) {
@@ -61,6 +45,26 @@ json::value vhost_limits_in(const json::value& definitions, const std::string& v
     if (text_at(parameter, "component") == "vhost-limits" && text_at(parameter, "vhost") == vhost)
       return member(parameter, "value");
   return nullptr;
+}
+
+// RabbitMQ's statistics lag or are disabled. Without them it lists lengths, but no sizes.
+Outcome<std::map<QueueName, json::value>> count_messages(const Api& source,
+                                                         const std::string& vhost) {
+  const std::string path =
+      fmt::format("queues/{}?columns=vhost,name,messages,message_bytes,consumers", escaped(vhost));
+  const Outcome<json::value> statistics = source.get(path);
+  if (!statistics) return std::unexpected(statistics.error());
+  const Outcome<json::value> current =
+      source.get(path + "&disable_stats=true&enable_queue_totals=true");
+  if (!current) return std::unexpected(current.error());
+  auto counts = by_name(*statistics);
+  for (const auto& [name, row] : by_name(*current)) {
+    json::value& known = counts[name];
+    if (count_at(row, "messages") > 0u && count_at(known, "messages").value_or(0) == 0)
+      known = json::object{{"messages", member(row, "messages")},
+                           {"consumers", member(known, "consumers")}};
+  }
+  return counts;
 }
 
 class PreflightCheck {
@@ -94,6 +98,7 @@ class PreflightCheck {
     if (!handover) return std::unexpected(handover.error());
     std::ranges::copy(handover->source_changes, std::back_inserter(result_.source_changes));
     std::ranges::copy(handover->kill_risks, std::back_inserter(result_.kill_risks));
+    std::ranges::copy(handover->notes, std::back_inserter(result_.notes));
     std::ranges::copy(handover->obstacles, std::back_inserter(result_.problems));
     return std::move(result_);
   }
@@ -127,10 +132,9 @@ class PreflightCheck {
       if (auto allowed = check_source_login(plan_.from, vhost); !allowed) return allowed;
     const Outcome<json::value> rows = list_queues(plan_.source, vhost);
     if (!rows) return without_value(rows);
-    const Outcome<json::value> counted = plan_.source.get(fmt::format(
-        "queues/{}?columns=vhost,name,messages,message_bytes,consumers", escaped(vhost)));
+    auto counted = count_messages(plan_.source, vhost);
     if (!counted) return without_value(counted);
-    auto counts = by_name(*counted);
+    auto& counts = *counted;
     const Limits limits(in_vhost(policies_of(destination_.definitions), vhost),
                         policies_of(moving_),
                         destination_.is_rabbitmq() ? Broker::rabbitmq : Broker::warren);
@@ -314,8 +318,7 @@ class PreflightCheck {
         lowest.push_back(fmt::format("{} in {}", limit, name));
     result_.kill_risks.push_back(fmt::format(
         "Messages in transit use up {} of their delivery limit, and the source dead-letters or "
-        "drops "
-        "those that exceed it.{}",
+        "drops those that exceed it.{}",
         reads_twice() ? "two deliveries" : "one delivery",
         lowest.empty() ? "" : fmt::format(" The limit is {}.", fmt::join(lowest, ", "))));
     if (reads_twice())

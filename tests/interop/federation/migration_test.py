@@ -1,6 +1,9 @@
 """`warrenctl move_from` for a real RabbitMQ that is a downstream or an upstream, or has shovels."""
 
+import contextlib
 import signal
+import socket
+import threading
 from collections.abc import Iterator
 
 import pytest
@@ -18,6 +21,45 @@ def new_port() -> Iterator[int]:
     """Of a cluster for one test, because a migration renames it."""
     with Cluster(nodes=1) as cluster:
         yield cluster.port(1)
+
+
+class Relay:
+    """Forwards TCP connections to a site, which clients reach at `uri`."""
+
+    def __init__(self, site: Site) -> None:
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        port = self.listener.getsockname()[1]
+        self.uri = site.uri.replace(f":{site.port}/", f":{port}/") + "?heartbeat=600"
+        self.gate = threading.Lock()
+        threading.Thread(target=self.accept, args=[site.port], daemon=True).start()
+
+    def accept(self, port: int) -> None:
+        with self.listener, contextlib.suppress(OSError):
+            while True:
+                ends = self.listener.accept()[0], socket.create_connection(("127.0.0.1", port))
+                for pair in (ends, ends[::-1]):
+                    threading.Thread(target=self.forward, args=pair, daemon=True).start()
+
+    def forward(self, source: socket.socket, target: socket.socket) -> None:
+        gate = self.gate
+        with target, contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                with gate:
+                    target.sendall(data)
+
+    @contextlib.contextmanager
+    def stalled(self) -> Iterator[None]:
+        """Delays the existing connections. New ones work."""
+        with self.gate:
+            self.gate = threading.Lock()
+            yield
+
+
+@pytest.fixture
+def relay(remote: Site) -> Iterator[Relay]:
+    relay = Relay(remote)
+    yield relay
+    relay.listener.shutdown(socket.SHUT_RDWR)
 
 
 def fill_inbox(site: Site) -> None:
@@ -167,6 +209,22 @@ def test_shovels_of_each_shape_move_there_and_back(
     wait_for_shovels(old, *shapes)
     private_queues = old.bindings("amq.topic")
 
+    def state() -> list[object]:
+        return [old.api.get("definitions"), new.api.get("definitions"), remote.names("queues"),
+                old.links()[0]["local_connection"]]
+
+    old.channel.queue_declare("waiting", durable=True)
+    old.publish("", "waiting", *numbers(0, 3))
+    before = state()
+    with Mover(place(old), place(new), "--dry-run") as mover:
+        mover.succeeds()
+    assert state() == before
+    for name in ("far", *shapes):
+        assert f"'{name}' in vhost '{old.vhost}' is deleted" in mover.output
+    for words in ("max-connections of 0", "clear_vhost_limits", "gets the cluster name"):
+        assert words in mover.output
+    assert "about 0 messages" not in mover.output and old.depth("waiting") == 3
+
     with Mover(place(old), place(new), "--grace", "0") as mover:
         mover.says("Point the clients")
         wait_for_shovels(old, "audit", "copies")
@@ -196,25 +254,55 @@ def test_shovels_of_each_shape_move_there_and_back(
     expect_exactly(old, "copies", [b"back"])
 
 
-def test_a_shovel_is_not_deleted_with_messages_in_its_private_queue(
-        remote: Site, rabbit_site: Site, new_port: int) -> None:
+def test_a_shovel_is_not_deleted_while_it_has_a_backlog(
+        remote: Site, relay: Relay, rabbit_site: Site, new_port: int) -> None:
     old, new = rabbit_site, Site(new_port, rabbit_site.vhost)
-    fill_inbox(remote)
     for name, site in (("near", old), ("far", remote)):
-        set_shovel(old, name, src_uri=site.uri, src_exchange="amq.fanout", dest_uri=remote.uri,
-                   dest_queue="inbox")
-    wait_for_shovels(old, "near", "far")
-    old.publish("amq.fanout", "", b"near")
-    remote.publish("amq.fanout", "", b"far")
-    old.close()
-    with Mover(place(old), place(new), "--no-wait") as mover:
-        assert mover.end() == 65 and "runs at both ends" in mover.output, mover.output
-    remote.delete_policy("full")
-    expect_exactly(remote, "inbox", [b"near", b"far"])
+        site.channel.queue_declare("log", durable=True, arguments={"x-queue-type": "stream"})
+        site.channel.queue_bind("log", "amq.fanout")
+        keys = {"src_uri": site.uri, "dest_uri": relay.uri, "src_prefetch_count": 1}
+        set_shovel(old, name, src_exchange="amq.fanout", **keys)
+        set_shovel(old, f"{name}-log", src_queue="log", **keys)
+    shovels = ("near", "near-log", "far", "far-log")
+    wait_for_shovels(old, *shovels)
+    with relay.stalled():
+        for site in (old, remote):
+            site.publish("amq.fanout", "", *numbers(0, 5))
+        old.close()
+        with Mover(place(old), place(new), "--no-wait") as mover:
+            assert mover.end() == 65 and "runs at both ends" in mover.output, mover.output
+        assert running_shovels(old) == set(shovels), mover.output
+    for name in shovels:
+        expect_exactly(remote, name, numbers(0, 5))
+
+    # RabbitMQ shows nothing about the backlog of a shovel between two other brokers.
+    for name in ("far", "far-log"):
+        old.api.do("DELETE", old.path("parameters/shovel", name))
     with Mover(place(old), place(new), "--grace", "0") as mover:
         mover.succeeds()
     wait_for_shovels(old)
-    wait_for_shovels(new, "near", "far")
+    wait_for_shovels(new, "near", "near-log", "far-log")
+
+
+def test_what_feeds_a_shovel_stays_at_the_source_with_it(
+        remote: Site, rabbit_site: Site, new_port: int) -> None:
+    old, new = rabbit_site, Site(new_port, rabbit_site.vhost)
+    set_shovel(old, "audit", src_exchange="amq.topic", src_exchange_key="#", dest_uri=remote.uri,
+               src_delete_after=100)
+    old.api.do("PUT", old.path("parameters/shovel", "feeder"), {"value": {
+        "src-uri": remote.uri, "src-queue": "outbox", "dest-uri": f"amqp:///{old.vhost}",
+        "dest-exchange": "amq.topic"}})
+    old.set_upstream("far", remote)
+    old.set_policy("federated", "^amq.topic$")
+    wait_for_shovels(old, "audit", "feeder")
+    old.wait_for_links()
+    remote.wait_for_binding("amq.topic", "#")
+    for option in ("--dry-run", "--no-wait"):
+        with Mover(place(old), place(new), option) as mover:
+            assert mover.end() == 65 and "may feed it stay too" in mover.output, mover.output
+    remote.publish("amq.topic", "key", b"link")
+    remote.publish("", "outbox", b"shovel")
+    expect_exactly(remote, "audit", [b"link", b"shovel"])
 
 
 def test_a_link_is_put_back_if_it_does_not_start_and_signals_leave_no_limit(

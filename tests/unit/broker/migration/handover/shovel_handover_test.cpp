@@ -23,6 +23,17 @@ class MovedShovel : public testing::Test {
     }
   };
 
+  MovedShovel() {
+    old.listings["/api/connections"] = parsed(
+        R"([{"name": "<1>", "vhost": "v", "client_properties": {"connection_name": "Shovel s"}}])");
+    set_unconfirmed(0);
+  }
+
+  void set_unconfirmed(int count) {
+    old.listings["/api/connections/%3C1%3E/channels"] = json::array(
+        1, json::object{{"messages_unacknowledged", 0}, {"messages_unconfirmed", count}});
+  }
+
   Api api_of(FakeBroker& broker) {
     return {"api", {}, [&](const Account&, const Api::Request& request) -> Outcome<Api::Response> {
               if (request.method != "GET") {
@@ -71,6 +82,7 @@ class MovedShovel : public testing::Test {
 
   FakeBroker old, next;
   int changes_until_kill = 1000;
+  Outcome<ProbedQueue> remote_queue = ProbedQueue{.consumers = 2};
   std::string omissions;
   const Api old_api = api_of(old), next_api = api_of(next);
   const BrokerInventory source{"a", parsed(R"({"listeners": [
@@ -84,7 +96,8 @@ class MovedShovel : public testing::Test {
       {},
       {[](const std::string&) {}, [](const std::string&) {},
        [this](const std::string& text) { omissions += text; }, [] { return true; }},
-      {}};
+      {},
+      [this](const auto&...) { return remote_queue; }};
 };
 
 TEST_F(MovedShovel, IsFinishedAfterAKillWithoutRestartingItsSuccessor) {
@@ -135,6 +148,8 @@ TEST_F(MovedShovel, StaysIfTheDestinationCannotRunIt) {
 }
 
 TEST_F(MovedShovel, StaysIfItsStateAtTheSourceIsUnsuitable) {
+  expect_obstacle(R"({"src-exchange": "x", "dest-uri": "amqp://far/w"})",
+                  "whether it has a backlog");
   old.status.erase("forwarded");
   expect_obstacle(R"({"src-exchange": "x"})", "whether it has a backlog");
   old.status["state"] = "terminated";
@@ -155,6 +170,35 @@ TEST_F(MovedShovel, RunsAtBothEndsWhileItIsBlocked) {
   old.status["blocked_status"] = "blocked";
   ASSERT_TRUE(migrate());
   EXPECT_TRUE(old.runs() && next.runs() && omissions.contains("both ends"));
+}
+
+TEST_F(MovedShovel, RunsAtBothEndsWhileItWaitsForConfirms) {
+  define(R"({"src-exchange": "x"})");
+  set_unconfirmed(1);
+  ASSERT_TRUE(migrate());
+  EXPECT_TRUE(old.runs() && next.runs() && omissions.contains("both ends"));
+}
+
+TEST_F(MovedShovel, NeedNotBeIdleIfItsRemoteQueueIsEmpty) {
+  define("{}");
+  set_unconfirmed(1);
+  ASSERT_TRUE(migrate());
+  EXPECT_TRUE(!old.runs() && omissions.empty());
+}
+
+TEST_F(MovedShovel, MustBeIdleIfItsRemoteQueueMayBeAStream) {
+  using Answer = Outcome<ProbedQueue>;
+  for (const Answer& answer : {Answer(ProbedQueue{.ready_messages = 5, .consumers = 2}),
+                               Answer(ProbedQueue{}), Answer(fault("unreachable"))}) {
+    remote_queue = answer;
+    define("{}");
+    set_unconfirmed(1);
+    ASSERT_TRUE(migrate());
+    EXPECT_TRUE(old.runs() && next.runs() && omissions.contains("both ends"));
+    set_unconfirmed(0);
+    ASSERT_TRUE(migrate());
+    EXPECT_TRUE(!old.runs() && omissions.empty());
+  }
 }
 
 TEST_F(MovedShovel, KeepsItsAutoDeleteQueueForTheSourcesPublishers) {
