@@ -20,6 +20,7 @@ LISTS = {HEADER: ("header", "durable priority ttl first-acquirer delivery-count"
                       "group-sequence reply-to-group-id")}
 HEADER_DEFAULTS = {"durable": "False", "priority": "ubyte(4)", "first-acquirer": "False",
                    "delivery-count": "uint(0)"}
+FRAME_BYTES = 131072
 IDS = ["id-1", ulong(7), uuid.UUID(int=7), b"\x01\xff", "i" * 300]
 VALUES = {"null": None, "boolean": True, "ubyte": ubyte(200), "ushort": proton.ushort(60000),
           "uint": uint(7), "ulong": ulong(2**64 - 1), "byte": proton.byte(-7),
@@ -30,11 +31,18 @@ VALUES = {"null": None, "boolean": True, "ubyte": ubyte(200), "ushort": proton.u
 NATIVE_VALUES = {"decimal": proton.decimal32(7), "char": proton.char("é"), "uuid": uuid.UUID(int=9)}
 
 
+def value_section(value: str | bytes) -> bytes:
+    """MQTT delivers a value encoded if it is stored in parts. A migration publishes over
+    AMQP 0-9-1, which cuts parts only between frames, so a large value must exceed a frame."""
+    is_large = len(value) > content.PART_BYTES
+    return section(VALUE, value * (FRAME_BYTES // len(value) + 1) if is_large else value)
+
+
 def random_body(label: str, random: Random) -> bytes:
     data, text = content.binary_body(label, random), content.text_body(label, random)
     return random.choice([
-        section(DATA, data), section(DATA, data) + section(DATA, b"more"), section(VALUE, text),
-        section(VALUE, data), section(VALUE, {"text": text, "number": uint(1)}),
+        section(DATA, data), section(DATA, data) + section(DATA, b"more"), value_section(text),
+        value_section(data), section(VALUE, {"text": text, "number": uint(1)}),
         section(SEQUENCE, [text, uint(1)]) + section(SEQUENCE, [None])])
 
 
@@ -84,7 +92,7 @@ def describe(transfer: Composite) -> tuple[bytes, dict[str, Any]]:
 
 def open_session(broker: Broker, vhost: str, **fields: Any) -> Peer:
     peer = Peer(broker.amqp_address)
-    peer.open(hostname=f"vhost:{vhost}", max_frame_size=131072, **fields)
+    peer.open(hostname=f"vhost:{vhost}", max_frame_size=FRAME_BYTES, **fields)
     peer.begin()
     return peer
 
