@@ -30,6 +30,9 @@ endforeach()
 
 warren_long_forms(migration interop/moving_in/move_long.py interop/moving_in/move_streams_long.py)
 warren_test(transitions_long PYTEST cluster/transitions --seeds 2..5 RELEASED SHARDS migration)
+set(live_move PYTEST cluster/transitions/live_move_long.py)
+warren_test(live_move_one_node ${live_move} --seeds 1..6 -k one_node SHARDS migration)
+warren_test(live_move_three_nodes ${live_move} --seeds 1..4 -k three_nodes SHARDS migration)
 
 # In a shorter run, the caches are still filling.
 warren_test(soak SCRIPT cluster/soak/soak.py --minutes 60 SHARDS soak)

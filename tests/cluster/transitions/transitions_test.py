@@ -15,6 +15,7 @@ from broker_pool import BrokerPool, emptied, new_rabbitmq
 from comparison import FAILURE, Difference, Loss, Observation, compare, describe
 from feature import KINDS, Feature
 from generated_state import State, feature_classes
+from live_move.migration import check_live_move
 from packages import Unavailable
 from planted_changes import PLANTED
 from running_broker import RABBITMQ, RELEASED, WARREN, Broker
@@ -97,6 +98,13 @@ def test_clients_see_the_same_after(name: str, seed: int, sources: Sources) -> N
             pytest.fail(f"Seed {seed} differs after {name}. To see it again, run\n"
                         f"  python -m pytest tests/cluster/transitions --seeds {seed} "
                         f"-k 'after[{seed}-{name}]'\n{describe(differences)}", pytrace=False)
+
+
+def test_a_disturbed_move_loses_nothing(seed: int, sources: Sources) -> None:
+    """The short form of live_move_long.py. It is here to share the RabbitMQ."""
+    with BrokerPool() as pool:
+        sources.start(pool, RABBITMQ)
+        check_live_move(seed, [sources.rabbit], pool, fault_count=3)
 
 
 def test_planted_changes_of_every_kind_are_noticed(sources: Sources) -> None:
