@@ -123,6 +123,7 @@ Queue Queue::of(const json::value& row) {
   queue.drops_when_full = overflow != "reject-publish" &&
                           (has(own, "x-max-length") || has(own, "x-max-length-bytes") ||
                            has(policy, "max-length") || has(policy, "max-length-bytes"));
+  queue.is_down = !queue.quorum && !queue.stream && text_at(row, "state") == "down";
   queue.max_priority = static_cast<std::uint8_t>(count_at(own, "x-max-priority").value_or(0));
   queue.expires_ms = count_at(own, "x-expires");
   if (queue.name.starts_with(will_queue_prefix) && has(own, "x-dead-letter-routing-key")) {

@@ -47,6 +47,7 @@ struct Queue {
   std::optional<Capacity> capacity;  // at the destination
   bool quorum = false, single_active_consumer = false;
   bool in_minority = false;  // at most half of its replicas are listed as online
+  bool is_down = false;      // a classic queue whose node is not running
   // Includes unacknowledged and delayed messages. Empty if the source lists no count.
   std::optional<std::uint64_t> listed_messages;
   std::optional<std::uint64_t> delivery_limit;  // a quorum queue has the default of RabbitMQ 4

@@ -50,7 +50,7 @@ std::map<QueueName, json::value> by_name(const json::value& queues) {
 Outcome<json::value> list_queues(const Api& api, const std::string& vhost) {
   const std::string path = fmt::format(
       "queues/{}?columns=vhost,name,type,durable,exclusive,auto_delete,arguments,"
-      "effective_policy_definition,members,online,warren_paused",
+      "effective_policy_definition,members,online,state,warren_paused",
       escaped(vhost));
   const auto lacks_policy = [](const json::value& row) {
     return member(row, "effective_policy_definition").is_null();

@@ -19,8 +19,13 @@ asio::awaitable<Outcome<>> RoundPlanner::plan(Worker& worker, const std::vector<
     if (state_.stopped || state.failed || state.is_full || must_wait(queue, routes) ||
         (state.deferred && routes.unbound))
       continue;
+    // RabbitMQ would not answer for a minute.
+    if (queue.is_down && state_.options.from_rabbitmq) {
+      state_.add_discrepancy(queue, {"its node is down at the source"});
+      continue;
+    }
     const auto status = co_await inspect_queue(worker.engine.source(), queue.name);
-    if (!status) co_return fault("the source: {}", status.error());
+    if (!status) co_return fault("{}: the source: {}", name_of(queue), status.error());
     // At a RabbitMQ, this restarts the x-expires of a classic queue.
     if (queue.expires && !routes.direct_enqueue)
       (void)co_await inspect_queue(worker.engine.destination(), queue.name);
