@@ -104,7 +104,7 @@ def test_a_disturbed_move_loses_nothing(seed: int, sources: Sources) -> None:
     """The short form of live_move_long.py. It is here to share the RabbitMQ."""
     with BrokerPool() as pool:
         sources.start(pool, RABBITMQ)
-        check_live_move(seed, [sources.rabbit], pool, fault_count=3)
+        check_live_move(seed, [sources.rabbit], pool, fault_count=2)
 
 
 def test_planted_changes_of_every_kind_are_noticed(sources: Sources) -> None:

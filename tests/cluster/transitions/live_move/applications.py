@@ -45,14 +45,29 @@ class Ledger:
         is_large = random.random() < self.queues[name].large_share
         return random.randbytes(LARGE_BYTES if is_large else random.choice([0, 20, 1000, 5000]))
 
+    def send(self, channel: Any, name: str) -> MessageId:
+        number = next(self.numbers[name])
+        self.published.add((name, number))
+        properties = pika.BasicProperties(delivery_mode=2, message_id=f"{name} {number}",
+                                          headers={"number": number})
+        channel.basic_publish(EXCHANGE, f"{name}.new", self.body(name, number), properties)
+        return name, number
+
     def publish(self, channel: Any, name: str) -> None:
+        """The channel must be in confirm mode."""
         with self.locks[name], contextlib.suppress(NackError):
-            number = next(self.numbers[name])
-            self.published.add((name, number))
-            properties = pika.BasicProperties(delivery_mode=2, message_id=f"{name} {number}",
-                                              headers={"number": number})
-            channel.basic_publish(EXCHANGE, f"{name}.new", self.body(name, number), properties)
-            self.confirmed.add((name, number))
+            self.confirmed.add(self.send(channel, name))
+
+    def publish_batch(self, connection: Any, name: str, count: int) -> None:
+        """pika waits for each confirm. A queue keeps a channel's order, so the last confirm covers
+        the whole batch, unless the queue can refuse messages."""
+        with self.locks[name], connection.channel() as channel:
+            can_refuse = "x-max-length" in self.queues[name].arguments
+            batch = [self.send(channel, name) for _ in range(0 if can_refuse else count - 1)]
+            channel.confirm_delivery()
+            with contextlib.suppress(NackError):
+                for _ in range(count - len(batch)):
+                    self.confirmed.update([*batch, self.send(channel, name)])
 
     def receive(self, queue: str, method: Any, properties: Any, body: bytes) -> int:
         fields = fields_of(properties)
@@ -69,9 +84,18 @@ class Ledger:
         return number
 
     def drain(self, place: Place, queue: str) -> None:
+        """The queue must have no other consumer."""
         with place.channel() as channel:
-            while (delivery := channel.basic_get(queue, auto_ack=True))[0]:
+            count = channel.queue_declare(queue, passive=True).method.message_count
+            if count == 0:
+                return
+            channel.basic_qos(prefetch_count=count)  # A late message must not be requeued.
+            deliveries = channel.consume(queue, inactivity_timeout=timing.HANG_S)
+            for delivery in itertools.islice(deliveries, count):
+                assert delivery[0], f"'{queue}' delivers fewer than its {count} messages"
                 self.receive(queue, *delivery)
+            channel.cancel()
+            channel.basic_ack(count, multiple=True)
 
     def requeue_first(self, channel: Any, queue: Queue) -> None:
         """Uses up deliveries, but consumes a message that a further requeue would drop."""

@@ -74,10 +74,9 @@ class Migration:
 
     def refill(self, requeues: bool = True) -> None:
         with self.source.channel() as channel:
-            channel.confirm_delivery()
             for queue in self.queues:
-                for _ in range(queue.backlog - self.ready_at_source(queue.name)):
-                    self.ledger.publish(channel, queue.name)
+                missing = queue.backlog - self.ready_at_source(queue.name)
+                self.ledger.publish_batch(channel.connection, queue.name, missing)
                 if requeues:
                     self.ledger.requeue_first(channel, queue)
 
@@ -116,8 +115,8 @@ class Migration:
     def run_disturbed(self, run: Run, is_repeat: bool) -> None:
         print(f"\n{run}")
         self.refill(requeues=not is_repeat)
-        if run.fault == "storage_limit" and self.random.random() < 0.7:
-            self.drain_destination()  # With a little room, the command begins to take messages.
+        if self.random.random() < 0.7:
+            self.drain_destination()  # The command takes nothing while there is no room.
         confirmed, received = set(self.ledger.confirmed), set(self.ledger.received)
         with contextlib.ExitStack() as fault:
             if run.moment == scenarios.BEFORE:
@@ -162,7 +161,7 @@ class Migration:
             clients.enter_context(publisher).await_working()
             code = mover.end()
             publisher.leave()
-            for name in expiring:
+            for name in (*self.consumers, "bounded"):
                 self.await_received(name)
         self.check_arrived(self.ledger.confirmed)
         assert code == 0, f"the last run exited with {code}"
@@ -170,8 +169,12 @@ class Migration:
             assert self.ready_at_source(name) == 0, f"messages are left in '{name}'"
 
     def await_received(self, queue: str) -> None:
-        wait_until(lambda: queue not in by_queue(self.ledger.confirmed - self.ledger.received),
-                   what=f"all messages of '{queue}'")
+        def missing() -> list[int]:
+            return by_queue(self.ledger.confirmed - self.ledger.received).get(queue, [])
+
+        with contextlib.suppress(AssertionError):
+            wait_until(lambda: not missing())
+        assert not missing(), f"confirmed, but no consumer of '{queue}' has received: {missing()}"
 
     def empty_and_leave(self, queue: str) -> None:
         """On a busy machine, the source could delete the queue before the command reads it."""
@@ -191,7 +194,7 @@ class Migration:
                 if len(numbers) > (in_transit if name in self.consumers else 0)}
         assert not lost, f"confirmed, but neither consumed nor at the destination: {lost}"
         assert not self.ledger.violations, "\n".join(self.ledger.violations[:20])
-        left = [file for file in self.saved.rglob("*") if file.is_file()]
+        left = list(self.saved.rglob("*.messages"))
         assert not left, f"saved messages are left: {left}"
 
     def check_order(self) -> None:

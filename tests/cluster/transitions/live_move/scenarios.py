@@ -96,6 +96,16 @@ def random_run(random: Random, fault: str, signals: list[Signals]) -> Run:
                random.choice(signals), recovers=random.random() < 0.4)
 
 
+def without_clients(scenario: Scenario) -> Scenario:
+    """Only without clients can a disturbed run reach its end, and so claim a success."""
+    queues = [dataclasses.replace(queue, has_publisher=False, has_consumer=False)
+              for queue in scenario.queues if not queue.expires_soon]
+    runs = [dataclasses.replace(run, fault_s=run.fault_s if run.recovers else 10, options=(
+        *(option for option in run.options if option != "--no-wait"), "--no-wait"))
+        for run in scenario.runs]
+    return Scenario(queues, runs, scenario.last_options)
+
+
 def generate(seed: int, fault_count: int, source_nodes: int) -> Scenario:
     """Odd seeds have low delivery limits and a queue that expires soon. Only even seeds kill the
     command or a source node, because RabbitMQ then drops such messages under any consumer."""
@@ -115,4 +125,5 @@ def generate(seed: int, fault_count: int, source_nodes: int) -> Scenario:
     last_options = random_options(random, ["--allow-degraded"])
     if "--read-as" not in last_options:  # Two reads need a delivery limit of 2.
         queues = [queue for queue in queues if queue.name != "lowest-limit"]
-    return Scenario(queues, [run for group in groups for run in group], last_options)
+    scenario = Scenario(queues, [run for group in groups for run in group], last_options)
+    return without_clients(scenario) if seed % 3 == 0 else scenario
