@@ -37,6 +37,10 @@ std::optional<std::string_view> unless_uuid_in_capitals(std::optional<std::strin
                                                                                     : id;
 }
 
+bool agree_if_present(std::size_t a, std::size_t b) {
+  return a == 0 || b == 0 || a == b;
+}
+
 }  // namespace
 
 Fingerprint::Fingerprint(const Message& message) {
@@ -55,6 +59,7 @@ Fingerprint::Fingerprint(const Message& message) {
       correlation = amqp::WireReader(header.value).long_string();
     if (header.type == 'A' || header.type == 'F' || differs_between_views(header.name)) continue;
     std::size_t field = hash_of_text(header.name);
+    headers_.emplace_back(field + header.type, hash_of_text(header.value));
     boost::hash_combine(field, hash_of_text(header.value));
     details_ += field;  // the views have different orders
   }
@@ -71,10 +76,22 @@ Fingerprint::Fingerprint(const Message& message) {
                  hash_if_present(view.app_id)};
 }
 
+bool Fingerprint::resembles(const Fingerprint& other) const {
+  // A table may repeat a name, and a conversion then keeps one of the values.
+  const auto has_other_value = [&](const auto& header) {
+    const auto has_name = [&](const auto& one) { return one.first == header.first; };
+    return std::ranges::any_of(other.headers_, has_name) &&
+           std::ranges::count(other.headers_, header) == 0 &&
+           std::ranges::count_if(headers_, has_name) == 1;
+  };
+  return outline_ == other.outline_ && agree_if_present(properties_[0], other.properties_[0]) &&
+         agree_if_present(properties_[1], other.properties_[1]) &&
+         std::ranges::none_of(headers_, has_other_value);
+}
+
 bool Fingerprint::matches(const Fingerprint& other) const {
-  const auto agree = [](std::size_t a, std::size_t b) { return a == 0 || b == 0 || a == b; };
-  return resembles(other) && details_ == other.details_ &&
-         std::ranges::equal(properties_, other.properties_, agree);
+  return outline_ == other.outline_ && details_ == other.details_ &&
+         std::ranges::equal(properties_, other.properties_, agree_if_present);
 }
 
 }  // namespace warren::migration

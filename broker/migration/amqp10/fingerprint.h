@@ -4,6 +4,8 @@
 
 #include <array>
 #include <cstddef>
+#include <utility>
+#include <vector>
 
 #include "broker/migration/addressing.h"
 
@@ -14,14 +16,16 @@ class Fingerprint {
   // REQUIRES: complete_amqp10_delivery() was applied to a delivery over AMQP 1.0.
   explicit Fingerprint(const Message& message);
 
-  // The exchange, the routing key and the body are equal.
-  bool resembles(const Fingerprint& other) const { return outline_ == other.outline_; }
-  // So are the simple headers, and the properties that both have.
+  // The exchange, the routing key and the body are equal, and so are the ids and the simple
+  // headers that both have.
+  bool resembles(const Fingerprint& other) const;
+  // So are all simple headers, and the other properties that both have.
   bool matches(const Fingerprint& other) const;
 
  private:
   std::size_t outline_ = 0, details_ = 0;
-  std::array<std::size_t, 11> properties_{};  // 0: absent
+  std::array<std::size_t, 11> properties_{};                  // the two ids first; 0: absent
+  std::vector<std::pair<std::size_t, std::size_t>> headers_;  // name and type, and value
 };
 
 }  // namespace warren::migration

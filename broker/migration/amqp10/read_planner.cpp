@@ -102,6 +102,7 @@ bool ReadPlanner::take(Message& message) {
   ++progress_.arrived;
   if (pass_.protocol == Protocol::amqp10) complete_amqp10_delivery(message);
   progress_.has_met_new |= options_.is_quorum && shown_count(message) == 0;
+  has_met_new_ |= progress_.has_met_new;
   // From RabbitMQ 4.3, an inherited count may use up the limit too.
   const std::uint64_t used =
       options_.has_acquired_count ? shown_count(message) : requeues_of(message);
@@ -163,8 +164,12 @@ ReadPlanner::Sighting* ReadPlanner::find(Message& message) {
         seen.fingerprint->matches(fingerprint))
       return &seen;
   }
-  const bool is_confirmed =
-      options_.is_quorum ? requeues == expected.requeues : expected.is_second_attempt;
+  // An unknown message that was requeued before comes first, and may have the expected count.
+  const bool knows_order = has_met_new_ || is_drained_ || seen_ >= wanted_;
+  const bool is_confirmed = options_.is_quorum
+                                ? requeues == expected.requeues &&
+                                      (knows_order || expected.may_restart_count || requeues == 1)
+                                : expected.is_second_attempt;
   return is_confirmed && expected.fingerprint->resembles(fingerprint) ? &expected : nullptr;
 }
 

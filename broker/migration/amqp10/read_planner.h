@@ -111,6 +111,7 @@ class ReadPlanner {
   std::size_t largest_bytes_ = 1;
   int idle_passes_ = 0;
   bool is_drained_ = false;
+  bool has_met_new_ = false;  // in any pass, so no unknown message is among the requeued ones
 };
 
 }  // namespace warren::migration

@@ -185,6 +185,17 @@ TEST(ReadPlanner, RequeuedMessagesKeepTheirOrderAndMarkWhateverTheirNumber) {
     }
 }
 
+TEST(ReadPlanner, MessagesWithEqualBodiesAndUnevenCountsAreNotConfused) {
+  for (int code = 0; code < 128; ++code) {
+    std::vector<Stored> messages = stored_messages("rrrrrrrbb");
+    for (Stored& stored : messages)
+      stored.requeues += code >> stored.number & 1;
+    ModelQueue queue(planner_options(true, 20), messages);
+    queue.run();
+    ASSERT_EQ(queue.numbers(), numbers_below(messages.size())) << code;
+  }
+}
+
 TEST(ReadPlanner, DeadLettersKeepTheirOrderAndTheirInheritedCounts) {
   constexpr std::int64_t counts[] = {0, 1, 3, 6};  // 6 has exceeded the same limit elsewhere
   for (int code = 0; code < 256; code += 7)
