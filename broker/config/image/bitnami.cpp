@@ -140,14 +140,16 @@ class BitnamiReader {
     const std::optional<Entry> user = take("USERNAME");
     const std::optional<Entry> password = take("PASSWORD");
     const std::optional<Entry> alias = password && !is_certain_ ? take("USER") : std::nullopt;
+    // A single variable must not create an administrator with a well-known password.
+    const bool has_default_login = is_certain_ || has_bitnami_mount();
     if (user)
       add("default_user", *user);
-    else if (is_likely_ || password)
+    else if (has_default_login || password)
       add("default_user", alias.value_or(Entry{.value = "user"}),
           is_certain_ ? "" : "default_pass");
     if (password)
       add("default_pass", *password);
-    else if (is_likely_ || user)
+    else if (has_default_login || user)
       add("default_pass", {.value = "bitnami"}, is_certain_ ? "" : "default_user=");
     std::optional<Entry> remote = take("MANAGEMENT_ALLOW_WEB_ACCESS");
     if (remote && is_on(*remote)) return;

@@ -494,10 +494,10 @@ TEST_F(ImageFiles, AnExplicitSettingForGuestWins) {
   }
 }
 
-TEST_F(ImageFiles, BitnamisVariablesNeitherCreateNorOpenGuest) {
+TEST_F(ImageFiles, OneOfBitnamisVariablesOpensNoLogin) {
   write("conf.d/10-defaults.conf", marked_line);
   const Pairs bitnami{{"RABBITMQ_NODE_PORT_NUMBER", "5673"}};
-  EXPECT_EQ(read_image(bitnami).settings.default_user, "user");
+  EXPECT_EQ(read_image(bitnami).settings.default_user, "guest");
   EXPECT_FALSE(opens_guest(bitnami));
   EXPECT_TRUE(opens_guest(
       {{"RABBITMQ_USERNAME", "guest"}, {"RABBITMQ_MANAGEMENT_ALLOW_WEB_ACCESS", "true"}}));
