@@ -19,7 +19,7 @@ namespace {
 
 constexpr const char* stream_offset_name = "x-stream-offset";
 // A consumer that starts beyond the end of a stream gets no error, and no record.
-constexpr std::chrono::seconds missing_record_timeout{15};
+constexpr std::chrono::seconds missing_record_timeout{8};
 constexpr std::uint64_t checksummed_bytes = 256;
 
 std::optional<StreamPosition::Record> stream_record_of(const Message& message) {
@@ -32,6 +32,25 @@ std::optional<StreamPosition::Record> stream_record_of(const Message& message) {
   return StreamPosition::Record{
       static_cast<std::uint64_t>(*offset),
       static_cast<std::uint32_t>(checksum.checksum() ^ message.body.size())};
+}
+
+// Ends the previous subscription, and returns the first record from `start` on, if one arrives.
+asio::awaitable<Outcome<std::optional<StreamPosition::Record>>> read_one_record(
+    TransferEngine& engine, std::string queue, amqp::FieldValue start) {
+  TransferEnd& source = engine.source_end();
+  const Inbox& inbox = source.inbox();
+  source.discard_deliveries();
+  Subscription probe{.queue = std::move(queue), .prefetch = 1, .limit = 1};
+  probe.arguments.add(stream_offset_name, std::move(start));
+  Outcome<> done = co_await source.reopen();
+  if (done) done = co_await source.subscribe(std::move(probe));
+  if (!done) co_return std::unexpected(done.error());
+  source.flush();
+  const auto deadline = Clock::now() + missing_record_timeout;
+  while (inbox.error.empty() && inbox.messages.empty() && Clock::now() < deadline)
+    if (!source.resume()) co_await engine.event().wait(deadline);
+  if (!inbox.error.empty()) co_return std::unexpected(inbox.error);
+  co_return inbox.messages.empty() ? std::nullopt : stream_record_of(inbox.messages.front());
 }
 
 std::string limit_text_of(const Definition& definition) {
@@ -57,6 +76,10 @@ asio::awaitable<Outcome<>> StreamCursor::open(std::string queue, std::optional<b
   const amqp::FieldValue* configured = definition_.consumer_arguments.find(stream_offset_name);
   const std::string first = configured != nullptr ? amqp::to_string(*configured) : "next";
   source_ = fmt::format("{}/{}", amqp_client::escaped(queue), amqp_client::escaped(first));
+  // Another destination needs the history too.
+  if (const Endpoint& to = definition_.destination; first != "next")
+    for (const auto& part : {to.queue, to.exchange, to.key, to.address})
+      source_ += "/" + amqp_client::escaped(part.value_or(""));
   if (position_->source != source_ || is_stream == false) *position_ = {};
   if (position_->source.empty()) {
     // Without this, an interruption before the first record would skip those that arrive meanwhile.
@@ -83,7 +106,7 @@ asio::awaitable<Outcome<>> StreamCursor::verify(std::string queue) {
   TransferEnd& source = engine_.source_end();
   const Inbox& inbox = source.inbox();
   const std::optional<StreamPosition::Record> expected = position_->record;
-  Subscription probe{.queue = std::move(queue), .prefetch = 1, .limit = 1};
+  Subscription probe{.queue = queue, .prefetch = 1, .limit = 1};
   probe.arguments.add(
       stream_offset_name,
       expected ? amqp::FieldValue(static_cast<std::int64_t>(expected->offset)) : start());
@@ -99,8 +122,16 @@ asio::awaitable<Outcome<>> StreamCursor::verify(std::string queue) {
     is_stream_ = false;
   } else if (!inbox.error.empty() || !inbox.problem.empty()) {
     co_return std::unexpected(inbox.error.empty() ? inbox.problem : inbox.error);
+  } else if (expected && !inbox.messages.empty()) {
+    compare(stream_record_of(inbox.messages.front()));
   } else if (expected) {
-    compare(inbox.messages.empty() ? std::nullopt : stream_record_of(inbox.messages.front()));
+    // The silence proves nothing unless the stream delivers other records.
+    auto found = co_await read_one_record(engine_, queue, "first");
+    if (found && !*found) co_return fault("its stream is empty or does not deliver");
+    if (found)
+      found = co_await read_one_record(engine_, queue, static_cast<std::int64_t>(expected->offset));
+    if (!found || engine_.is_stopping()) co_return fault("{}", found ? "stopped" : found.error());
+    compare(*found);
   }
   source.discard_deliveries();
   co_return co_await source.reopen();
