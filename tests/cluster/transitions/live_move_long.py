@@ -11,6 +11,7 @@ import rabbitmq42
 from broker_pool import BrokerPool, emptied
 from live_move.migration import check_live_move
 from port_blocks import reserve_ports
+from warren_cluster import wait_until
 
 
 @pytest.fixture(scope="module", params=["one_node", "three_nodes"])
@@ -24,6 +25,8 @@ def source(request: pytest.FixtureRequest) -> Iterator[list]:
 
 
 def test_a_disturbed_move_loses_nothing(source: list, seed: int) -> None:
-    assert len(emptied(source[0]).api.get("nodes")) == len(source)
+    api = emptied(source[0]).api
+    # A RabbitMQ that has just started answers with an error.
+    wait_until(lambda: len(api.ask("GET", "nodes").body or ()) == len(source), what="all nodes")
     with BrokerPool() as pool:
         check_live_move(seed, source, pool, fault_count=7)

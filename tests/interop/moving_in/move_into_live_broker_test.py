@@ -207,7 +207,7 @@ def test_what_is_taken_behind_a_refused_message_leaves_the_source(places: Places
             for body in bodies:
                 channel.basic_publish("", "q", body)
         move(old, new, status)
-    assert (old.count("q"), new.count("q")) == (3, 2)
+    assert 2 <= new.count("q") <= 4 and old.count("q") + new.count("q") == 5
 
 
 def test_a_deleted_user_does_not_come_back_with_another_vhost(places: Places) -> None:

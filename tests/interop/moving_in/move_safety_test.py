@@ -86,7 +86,8 @@ def test_endangered_messages_are_saved_and_sent_first(places, tmp_path, limit, o
         mover.process.send_signal(signal.SIGHUP)
         assert mover.end() == 65, mover.output
     _, confirmed, saved, left = map(int, row_of(mover.output, old, "q").split()[:4])
-    assert (confirmed, left) == (new.count("q"), old.count("q")) and confirmed + saved + left == 100
+    wait_until(lambda: old.count("q") == left, what="the source's count")
+    assert confirmed == new.count("q") and confirmed + saved + left == 100
     assert "an earlier run has saved" in move(places, 65, "--dry-run", "--force")
 
     file = min(tmp_path.rglob("*.messages"))
