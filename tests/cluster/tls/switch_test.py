@@ -96,7 +96,7 @@ def test_both_falls_back_and_moves_to_tls_when_the_files_are_repaired(fleet, ca,
     for name in ("certfile", "keyfile", "cacertfile"):
         getattr(foreign, name).write_bytes(getattr(good, name).read_bytes())
     wait_until(lambda: tls_view(one)["peers"][two.name] == "TLS", interval=0.2)
-    one.says(f"lost the connection to {two.name}")  # the plain one
+    one.says(f"at {two.address}; reconnecting")  # the plain connection is lost
     expect_death_to_be_noticed(three, one)
 
 
