@@ -72,12 +72,10 @@ def test_a_type_that_the_upstream_lacks_harms_no_other_link(rabbit_site: Site, d
     wait_until(lambda: not rabbit_site.names("queues"), interval=0.1, what="the cleanup")
 
 
-def test_a_header_that_only_warren_refuses_is_reported(rabbit_site: Site, down: Site) -> None:
+def test_a_header_that_only_warren_interprets_is_data(rabbit_site: Site, down: Site) -> None:
     federate(down, rabbit_site)
     rabbit_site.publish("x", "k", b"bad", headers={"x-delay-level": "soon"})
-    error = down.wait_for_links(status="error")[0]["error"]
-    assert "x-delay-level" in error
-    assert "The link keeps the message" in error
+    assert down.receive("q", 1)[0].properties.headers["x-delay-level"] == "soon"
 
 
 def test_without_the_plugin_the_link_uses_a_fanout_and_counts_hops_itself(
