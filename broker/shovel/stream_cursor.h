@@ -26,7 +26,7 @@ class StreamCursor {
   // so `is_stream` may be unknown.
   asio::awaitable<Outcome<>> open(std::string queue, std::optional<bool> is_stream);
   const amqp::FieldTable& consumer_arguments() const { return arguments_; }
-  // What is left of `src-delete-after` at the position.
+  // The number of messages that `src-delete-after` still allows at this position.
   std::optional<std::uint64_t> remaining() const;
   std::optional<std::uint64_t> confirmed_offset() const;
   // Known from the first message at the latest.

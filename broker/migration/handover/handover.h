@@ -21,7 +21,7 @@ Outcome<HandoverPlan> plan_handover(const HandoverSide& source, const HandoverSi
 
 class Handover {
  public:
-  // What the sides refer to and `checkpoint` must outlive this.
+  // Both sides' APIs and inventories, and `checkpoint`, must outlive this.
   Handover(const HandoverSide& source, const HandoverSide& destination, Checkpoint& checkpoint,
            HandoverReporter reporter);
   Handover(const Handover&) = delete;

@@ -13,7 +13,7 @@
 
 namespace warren::migration {
 
-// What shows that stopping a shovel loses nothing, once its successor runs.
+// The evidence that a shovel can stop without a loss once its successor runs.
 enum class StopCondition : std::uint8_t {
   none,          // both consume the same queue
   remote_queue,  // another broker shows that its queue is empty, or else as for `idle`
