@@ -1,5 +1,6 @@
 #include "storage/log_options.h"
 
+#include <rocksdb/table.h>
 #include <algorithm>
 #include <cstdint>
 #include <memory>
@@ -20,6 +21,10 @@ rocksdb::ColumnFamilyOptions log_options(rocksdb::ColumnFamilyOptions family) {
   family.enable_blob_garbage_collection = false;
   // Tables hold only keys. Keep them small, so that deleting a range rewrites few other keys.
   family.target_file_size_base = 8 << 20;
+  // The entries of one stream among hundreds are each in another block, which a replay loads too.
+  auto table = *family.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>();
+  table.block_size = 4 << 10;
+  family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   // Level-0 tables are small, and may accumulate while blobs are being copied.
   family.level0_slowdown_writes_trigger = 60;
   family.level0_stop_writes_trigger = 120;

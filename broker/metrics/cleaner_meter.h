@@ -11,6 +11,7 @@ namespace warren::metrics {
 struct CleanerReading {
   std::uint64_t passes = 0, failed_passes = 0;
   std::uint64_t read_bytes = 0, written_bytes = 0, removed_records = 0;
+  std::uint64_t regrouped_bytes = 0;
   std::uint64_t due_streams = 0;  // wait for a pass, or are in one
   std::uint64_t stuck_streams = 0;
   std::string problem;  // of one of the stuck streams, as a sentence without its full stop

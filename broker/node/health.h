@@ -34,6 +34,9 @@ class Health final : public inspect::HealthView {
   // Whether any node has a disk alarm.
   void set_low_on_disk(bool is_low) { is_low_on_disk_ = is_low; }
   bool is_low_on_disk() const { return is_low_on_disk_; }
+  // Whether any node has an alarm, or this one is close to its disk alarm.
+  void set_low_on_resources(bool is_low) { is_low_on_resources_ = is_low; }
+  bool is_low_on_resources() const { return is_low_on_resources_; }
   void set_resource_limits(std::uint64_t memory_bytes, std::uint64_t disk_free_bytes);
   // The texts of the resource alarms of all nodes.
   void set_cluster_alarms(std::vector<std::string> texts);
@@ -58,7 +61,7 @@ class Health final : public inspect::HealthView {
   const cluster::NodeStatus& status_;
   const tls::CertificateWatch& certificates_;
   std::atomic<cluster::Leaving> leaving_{cluster::Leaving::no};
-  std::atomic<bool> is_low_on_disk_{false};
+  std::atomic<bool> is_low_on_disk_{false}, is_low_on_resources_ = false;
   const std::shared_ptr<metrics::CleanerMeter> cleaner_ = std::make_shared<metrics::CleanerMeter>();
   mutable std::mutex mutex_;
   std::shared_ptr<const inspect::FrontEnd> front_end_;

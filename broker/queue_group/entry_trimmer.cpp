@@ -170,6 +170,12 @@ class UnpagedSlots {
   std::set<std::pair<QueueId, Slot>> slots_;
 };
 
+// Regrouping gives a page a revision too, but all rows of all streams would overfill the filter.
+bool has_lost_records(const log::PageSummary& page) {
+  return page.revision && (page.totals.rows < QueueParts::default_span ||
+                           page.totals.records < page.end.value - page.first.value);
+}
+
 // Tells which slots of one entry may be in the pages of a stream's index. A page that was never
 // cleaned is assumed to have all that were published to its stream.
 class PagedSlots {
@@ -179,12 +185,12 @@ class PagedSlots {
   bool may_contain(const queue::QueueRecord& record, Slot slot) {
     const log::Index* index = record.messages.log();
     if (index == nullptr) return false;
-    if (!record.cleaning->changed_at || cleaned_.may_contain(record.id, {entry_, slot}))
-      return true;
+    const bool is_rewritten = record.cleaning->changed_at || record.cleaning->regrouped_at;
+    if (!is_rewritten || cleaned_.may_contain(record.id, {entry_, slot})) return true;
     const auto [known, is_new] = is_in_uncleaned_page_.try_emplace(record.id);
     if (is_new)
       known->second = std::ranges::any_of(index->pages(), [this](const auto& page) {
-        return !page->summary.revision && page->summary.may_refer_to(entry_);
+        return !has_lost_records(page->summary) && page->summary.may_refer_to(entry_);
       });
     return known->second;
   }
@@ -277,7 +283,7 @@ void EntryTrimmer::count_paged(std::string_view page) {
     cleaned_.add(view->summary.stream, row.id);
     return true;
   };
-  if (view->summary.revision) log::for_each_encoded(view->rows, Ordinal(), add);
+  if (has_lost_records(view->summary)) log::for_each_encoded(view->rows, Ordinal(), add);
 }
 
 std::size_t EntryTrimmer::size() const {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <utility>
 
 namespace warren::queue_group {
 
@@ -30,12 +31,14 @@ QueueId log_stream_of(std::span<const queue::ClientCommand> commands) {
 
 bool borders_large_run(std::span<const queue::ClientCommand> commands, std::size_t at,
                        std::size_t min_bytes) {
+  if (is_replacement(commands[at]) || (at > 1 && is_replacement(commands[at - 2]))) return true;
   if (log_stream_of(commands[at - 1]) == log_stream_of(commands[at])) return false;
   return begins_with_large_run(commands.first(at) | std::views::reverse, min_bytes) ||
          begins_with_large_run(commands.subspan(at), min_bytes);
 }
 
 bool EntryMix::try_add(QueueId stream, std::size_t bytes, std::size_t min_bytes) {
+  if (is_full_) return false;
   const bool is_large = stream && bytes >= min_bytes;
   EntryMix next = *this;
   if (stream_bytes_ + other_bytes_ == 0) next.stream_ = stream;
@@ -51,6 +54,10 @@ bool EntryMix::try_add(QueueId stream, std::size_t bytes, std::size_t min_bytes)
     return false;
   *this = next;
   return true;
+}
+
+bool EntryMix::try_add_alone() {
+  return stream_bytes_ + other_bytes_ == 0 && !std::exchange(is_full_, true);
 }
 
 }  // namespace warren::queue_group

@@ -22,11 +22,17 @@ inline QueueId log_stream_of(const queue::ClientCommand& command) {
   return publish->queues.front();
 }
 
+// The cleaner sends such commands together with the one that uses them.
+inline bool is_replacement(const queue::ClientCommand& command) {
+  const auto* publish = std::get_if<queue::Publish>(&command);
+  return publish != nullptr && publish->restored.as == queue::RestoredAs::replacement;
+}
+
 // The stream to which all of the commands append batches, or none.
 QueueId log_stream_of(std::span<const queue::ClientCommand> commands);
 
 // True if a run of one stream's batches with at least `min_bytes` begins or ends just before
-// `commands[at]`. REQUIRES: 0 < at < commands.size().
+// `commands[at]`, or replacements of any size do. REQUIRES: 0 < at < commands.size().
 bool borders_large_run(std::span<const queue::ClientCommand> commands, std::size_t at,
                        std::size_t min_bytes);
 
@@ -37,11 +43,14 @@ class EntryMix {
   // `stream` is log_stream_of() the session batch. Returns false, without effect, if it belongs in
   // the next entry. The first one is always added.
   bool try_add(QueueId stream, std::size_t bytes, std::size_t min_bytes);
+  // Likewise, for a session batch that shares its entry with no other.
+  bool try_add_alone();
 
  private:
   QueueId stream_;  // of the first session batch, or else of the large one
   std::size_t stream_bytes_ = 0, other_bytes_ = 0;
   bool is_reserved_ = false;  // for `stream_`
+  bool is_full_ = false;
 };
 
 }  // namespace warren::queue_group

@@ -7,8 +7,10 @@
 #include <utility>
 
 #include "broker/base/codec.h"
+#include "broker/queue_group/cleaner/cleaner_part.h"
 #include "broker/queue_group/codec/outcome_codec.h"
 #include "broker/queue_group/header_keys.h"
+#include "broker/queue_group/log_runs.h"
 #include "broker/queue_group/parts/part_run.h"
 
 namespace warren::queue_group {
@@ -166,8 +168,10 @@ class BatchRun {
   }
 
   queue::Outcome operator()(const queue::PartCommand& command) {
-    if (command.part == queue::cleaner_part_id && !in_transaction_)
-      return machine_.clean({command.payload, std::exchange(replacements_, {}), index_}, effects_);
+    const bool is_regrouping = command.part == regrouping_part_id;
+    if ((command.part == queue::cleaner_part_id || is_regrouping) && !in_transaction_)
+      return machine_.clean(
+          {command.payload, std::exchange(replacements_, {}), index_, is_regrouping}, effects_);
     return in_transaction_ ? parts_.stage(command, work_) : parts_.apply(command);
   }
 
@@ -175,6 +179,11 @@ class BatchRun {
   queue::Outcome run(const queue::Enqueue& enqueue) {
     if (omitted_ > 0) [[unlikely]]
       return omit(enqueue);
+    if (enqueue.restored != nullptr && enqueue.restored->as == queue::RestoredAs::replacement &&
+        !in_transaction_) {
+      replacements_.push_back(queue::Replacement::of(enqueue));
+      return {};
+    }
     if (!enqueue.batch.empty()) [[unlikely]]
       return run_log_batch(enqueue);
     if (!in_transaction_) return machine_.enqueue(enqueue, effects_);
@@ -186,10 +195,6 @@ class BatchRun {
   // duplicates among its messages are omitted, or all of them if it was refused.
   queue::Outcome run_log_batch(const queue::Enqueue& enqueue) {
     if (in_transaction_) return {queue::OutcomeCode::rejected, 0};
-    if (enqueue.restored != nullptr && enqueue.restored->as == queue::RestoredAs::replacement) {
-      replacements_.push_back(queue::Replacement::of(enqueue));
-      return {};
-    }
     if (!enqueue.is_announcement()) return machine_.enqueue(enqueue, effects_);
     const auto header = log::BatchHeader::decode(enqueue.batch);
     const std::size_t records = header ? header->records : 0;
@@ -330,7 +335,7 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
   for (; discarded < applied.queues.discarded_copies.size(); ++discarded)
     queue_parts_.on_removing(machine_, applied.queues.discarded_copies[discarded]);
   if (entry->forget_removed) machine_.forget_removed(entry->forget_removed);
-  if (contents->messages.empty()) return {};
+  if (slot == 0 || contents->messages.size() < slot) return {};
   contents->bytes += contents->messages.size() * sizeof(queue::Content);
   applied.contents.emplace_back(index, std::move(contents));
   return {};
@@ -357,7 +362,8 @@ Result<void> QueueState::apply_batch(const EntryBatch& batch, EntryIndex index,
       const auto* part = std::get_if<queue::Part>(&command);
       if (publish == nullptr && part == nullptr) continue;
       ++next_slot;
-      if (!applied.wants_contents) continue;
+      // Copies of old rows must not evict recent messages from the caches.
+      if (!applied.wants_contents || is_replacement(command)) continue;
       if (contents.messages.empty()) contents.messages.reserve(decoded->commands.size());
       contents.messages.emplace_back(publish ? publish->content : part->octets).owner =
           batch.blob.owner();

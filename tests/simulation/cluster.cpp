@@ -45,7 +45,10 @@ void Cluster::configure() {
   config.parts = {
       mqtt::part_definition(), kafka::part_definition(), {queue_group::DeduplicationPart::type()}};
   config.cleaner = {.times = {.interval = Milliseconds(100), .min_age = Milliseconds(0)},
-                    .limits = {.map_bytes = 300, .command_rows = 5, .command_bytes = 400},
+                    .limits = {.map_bytes = 300,
+                               .command_rows = 5,
+                               .command_bytes = 400,
+                               .regroup_window_bytes = 4000},
                     .read_bytes = 700,
                     .part_bytes = 200,
                     .bytes_per_second = 200'000};

@@ -379,7 +379,7 @@ Profiles log_profiles() {
         "restart from a snapshot with producers", "sequenced batch repeated",
         "sequenced batch repeated too late for its offset", "sequence wrapped around",
         "sequenced batch refused after a lost one", "unknown producer refused after a lost batch",
-        "restart from a snapshot with sequenced producers"}},
+        "restart from a snapshot with sequenced producers", "restart with regrouped rows"}},
       {"logs_in_a_storm", stormy, {"log read without a replica"}}};
 }
 

@@ -15,7 +15,8 @@ class CleanerPause {
   explicit CleanerPause(const Options& options) : options_(options) {}
   ~CleanerPause();
 
-  Checked<> begin();  // REQUIRES: it is called once
+  enum class Scope : bool { all, only_regrouping };
+  Checked<> begin(Scope scope);  // REQUIRES: it is called once
 
  private:
   const Options& options_;

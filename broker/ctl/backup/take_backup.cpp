@@ -44,6 +44,9 @@ class BackupRun {
 
   Checked<Taken> run() {
     Checked<> done = find_groups();
+    // Regrouped rows get new ids, and would be copied again.
+    if (done && has_regrouping_)
+      done = cleaner_pause_.emplace(options_).begin(CleanerPause::Scope::only_regrouping);
     if (done) done = copy_ahead();
     if (done) done = copy_state();
     if (done) done = pause_cleaner();
@@ -111,6 +114,7 @@ class BackupRun {
     if (taken_.cluster_id != id) return failure("the cluster's id has changed during the backup");
     has_cleaner_ = at(*cluster, "has_batches") == true;
     has_compacted_topics_ = at(*cluster, "has_compacted_topics") == true;
+    has_regrouping_ = at(*cluster, "has_regrouping") == true;
     manifest_["cluster_id"] = id;
     manifest_["cluster_name"] = at(*cluster, "cluster_name");
     for (const json::value& group : items_at(*cluster, "groups"))
@@ -187,7 +191,7 @@ class BackupRun {
   Checked<> pause_cleaner() {
     if (!has_cleaner_) return {};
     if (auto done = find_groups(); !done || !has_compacted_topics_) return done;
-    return cleaner_pause_.emplace(options_).begin();
+    return cleaner_pause_.emplace(options_).begin(CleanerPause::Scope::all);
   }
 
   Checked<> check_cleaner() {
@@ -198,7 +202,7 @@ class BackupRun {
       const std::string& name = group.reader().name();
       if (EntryIndex(ByteReader(page->data).varint()) <= paused_at_.at(name)) return {};
       return failure(fmt::format(
-          "a topic in group {} was compacted while it was copied: run the backup again", name));
+          "a stream in group {} was rewritten while it was copied: run the backup again", name));
     });
   }
 
@@ -282,7 +286,7 @@ class BackupRun {
   std::map<std::string, Unavailable> unavailable_;  // groups
   std::optional<TransferPause> pause_;
   std::optional<CleanerPause> cleaner_pause_;
-  bool has_cleaner_ = false, has_compacted_topics_ = false;
+  bool has_cleaner_ = false, has_compacted_topics_ = false, has_regrouping_ = false;
   std::map<std::string, EntryIndex> paused_at_;  // by group: the last entry seen during the pause
   bool has_queues_ = false;
   std::optional<std::int64_t> only_group_;

@@ -20,6 +20,17 @@ auto progress_fields(auto& progress) {
                     &progress.tombstones.end.value, &progress.tombstones_removed_to.value};
 }
 
+auto regroup_command_fields(auto& command) {
+  return std::array{&command.stream.value,
+                    &command.term.value,
+                    &command.changed_at.value,
+                    &command.offsets.first.value,
+                    &command.offsets.end.value,
+                    &command.progress.checked_to.value,
+                    &command.progress.merged_to.value,
+                    &command.progress.unmerged_bytes};
+}
+
 }  // namespace
 
 std::string CleaningPlan::encode() const {
@@ -77,6 +88,21 @@ std::optional<CleanCommand> CleanCommand::decode(std::string_view bytes) {
   }
   if (!in.ok() || !in.at_end()) return std::nullopt;
   return command;
+}
+
+std::string RegroupCommand::encode() const {
+  ByteWriter out;
+  for (const std::uint64_t* value : regroup_command_fields(*this))
+    out.varint(*value);
+  return out.take();
+}
+
+std::optional<RegroupCommand> RegroupCommand::decode(std::string_view bytes) {
+  ByteReader in(bytes);
+  RegroupCommand command;
+  for (std::uint64_t* value : regroup_command_fields(command))
+    *value = in.varint();
+  return in.ok() && in.at_end() ? std::optional(command) : std::nullopt;
 }
 
 }  // namespace warren::log

@@ -50,4 +50,17 @@ struct CleanCommand {
   bool operator==(const CleanCommand&) const = default;
 };
 
+// Replaces all rows in a range by their copies, which precede it in the session's batch. It needs
+// feature level 5.
+struct RegroupCommand {
+  QueueId stream;
+  Term term;              // in any other it is refused
+  EntryIndex changed_at;  // it is refused unless the stream's CleaningState still has this value
+  OffsetRange offsets{};  // empty if the command only records the progress
+  RegroupProgress progress{};
+
+  std::string encode() const;
+  static std::optional<RegroupCommand> decode(std::string_view bytes);  // nothing if malformed
+};
+
 }  // namespace warren::log

@@ -1,10 +1,19 @@
 #include "broker/log/cleaner/cleaning_state.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 
 namespace warren::log {
 namespace {
+
+// Added to the number of tombstone ranges if the fields of regrouping follow it.
+constexpr std::uint64_t has_regrouping_flag = 32;
+
+auto regrouping_fields(auto& state) {
+  return std::array{&state.regrouping.checked_to.value, &state.regrouping.merged_to.value,
+                    &state.regrouping.unmerged_bytes, &state.regrouped_at.value};
+}
 
 // Joins the range whose neighbours are closest in time with its successor. The oldest range is
 // never delayed, so tombstones keep expiring however many passes there are.
@@ -38,7 +47,11 @@ void CleaningState::encode(ByteWriter& out) const {
   for (const std::uint64_t value :
        {cleaned_to.value, goal.value, dirty_since.value, changed_at.value})
     out.varint(value);
-  out.varint(tombstones.size());
+  const bool has_regrouping = regrouped_at || regrouping != RegroupProgress();
+  out.varint(tombstones.size() | (has_regrouping ? has_regrouping_flag : 0));
+  if (has_regrouping)
+    for (const std::uint64_t* value : regrouping_fields(*this))
+      out.varint(*value);
   for (const auto& [offsets, cleaned] : tombstones)
     for (const std::uint64_t value : {offsets.first.value, offsets.end.value, cleaned.value})
       out.varint(value);
@@ -48,7 +61,10 @@ bool CleaningState::decode(ByteReader& in) {
   for (std::uint64_t* value :
        {&cleaned_to.value, &goal.value, &dirty_since.value, &changed_at.value})
     *value = in.varint();
-  const std::uint64_t count = in.varint();
+  const std::uint64_t flagged = in.varint(), count = flagged & ~has_regrouping_flag;
+  if (flagged != count)
+    for (std::uint64_t* value : regrouping_fields(*this))
+      *value = in.varint();
   if (count > max_tombstone_ranges) return false;
   tombstones.resize(count);
   for (auto& [offsets, cleaned] : tombstones)

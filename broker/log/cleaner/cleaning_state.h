@@ -30,6 +30,15 @@ struct CleaningProgress {
   bool operator==(const CleaningProgress&) const = default;
 };
 
+// docs/internals/decisions/0062-regrouping.md. No value of it changes what readers get.
+struct RegroupProgress {
+  Ordinal checked_to;                // rows below it share their log entries with little else
+  Ordinal merged_to;                 // rows below it are also in few entries
+  std::uint64_t unmerged_bytes = 0;  // an estimate, of the rows between the two
+
+  bool operator==(const RegroupProgress&) const = default;
+};
+
 struct CleaningState {
   struct Tombstones {
     OffsetRange offsets;
@@ -43,6 +52,8 @@ struct CleaningState {
   Stamp dirty_since;
   EntryIndex changed_at;               // the last entry that has removed or replaced a row
   std::vector<Tombstones> tombstones;  // in the order of their offsets and of their times
+  RegroupProgress regrouping;          // these two need feature level 5
+  EntryIndex regrouped_at;             // the last entry that has replaced rows by their copies
 
   bool empty() const { return *this == CleaningState(); }
   void advance(const CleaningProgress& progress, Stamp now);

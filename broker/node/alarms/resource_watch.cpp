@@ -141,6 +141,8 @@ std::uint64_t ResourceWatch::look_at_disk() {
   const std::uint64_t left =
       store_disk_.is_waited_for() ? 0 : runtime::free_disk_octets(directory_);
   const std::uint64_t end = disk_limit_ + store_disk_.swing();
+  health_.set_low_on_resources(left / 2 < end || others_disk_ || memory_.alarmed() ||
+                               others_memory_);
   if (!disk_.look(end - std::min(end, left))) return left - std::min(left, disk_limit_);
   tell_alarm(*contexts_, "disk", disk_.alarmed());
   if (disk_.alarmed())

@@ -22,6 +22,9 @@ void add_cleaner_families(Page& page, const Readings& readings) {
   add({"warren_cleaner_removed_records_total", Type::counter,
        "Replaced records and expired tombstones that the cleaner has removed"},
       cleaner.removed_records);
+  add({"warren_cleaner_regrouped_bytes_total", Type::counter,
+       "Size of the records that were rewritten so that each stream's are stored together"},
+      cleaner.regrouped_bytes);
   add({"warren_cleaner_due_streams", Type::gauge,
        "Partitions that are being cleaned, or wait for the cleaner"},
       cleaner.due_streams);

@@ -1,5 +1,6 @@
 #include "broker/queue/admin/scan_listing.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -82,8 +83,9 @@ class ScanLister {
       listing_.next = item.position;
       return false;
     }
-    // A cleaned batch has a new id, but its records are not new.
-    if (item.message.id.entry > cursor_.newest && item.message.removed == 0) {
+    // A cleaned batch or a regrouped row has a new id, but its records are not new.
+    if (item.message.id.entry > std::max(cursor_.newest, record_.cleaning->regrouped_at) &&
+        item.message.removed == 0) {
       ++skipped_;
       return true;
     }

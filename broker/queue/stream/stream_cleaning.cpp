@@ -25,6 +25,16 @@ std::vector<log::Row> rows_of_edits(const QueueRecord& record, std::span<const C
   return rows;
 }
 
+std::vector<log::Row> indexed_rows_in(const QueueRecord& record, log::OffsetRange offsets) {
+  std::vector<log::Row> rows;
+  if (const log::Index* index = record.messages.log(); index != nullptr && !offsets.empty())
+    index->for_each(offsets.first, [&](const log::Row& row) {
+      if (row.offset < offsets.end) rows.push_back(row);
+      return row.end() < offsets.end;
+    });
+  return rows;
+}
+
 bool is_in_index(const QueueRecord& record, const log::Row& row) {
   const log::Index* index = record.messages.log();
   return index != nullptr && row.offset >= index->front().offset;
@@ -43,7 +53,8 @@ Replacement Replacement::of(const Enqueue& publish) {
 }
 
 Outcome StreamCleaning::apply(const Cleaning& cleaning, Effects& effects) {
-  const Outcome outcome = try_apply(cleaning, effects);
+  const Outcome outcome =
+      cleaning.is_regrouping ? regroup(cleaning, effects) : try_apply(cleaning, effects);
   for (const Replacement& replacement : cleaning.replacements)
     if (replacement.upload.upload) bodies_.drop_upload(replacement.upload, effects);
   return outcome;
@@ -64,6 +75,41 @@ Outcome StreamCleaning::try_apply(const Cleaning& cleaning, Effects& effects) {
     record->cleaning.edit().advance(*progress, now_);
     effects.cleaned.push_back(record->id);
   }
+  queues_.mark_changed(record->id);
+  return {};
+}
+
+// Retention may have dropped the first rows, so the copies are matched from the end.
+Outcome StreamCleaning::regroup(const Cleaning& cleaning, Effects& effects) {
+  const auto command = log::RegroupCommand::decode(cleaning.command);
+  if (!command) return {OutcomeCode::rejected};
+  QueueRecord* record = queues_.find(command->stream);
+  if (record == nullptr || record->sealed || !record->uses_log()) return {OutcomeCode::queue_gone};
+  if (command->term != term_) return {OutcomeCode::session_ended};
+  const std::vector<log::Row> rows = indexed_rows_in(*record, command->offsets);
+  if (command->changed_at != record->cleaning->changed_at ||
+      rows.size() > cleaning.replacements.size())
+    return {OutcomeCode::rejected};
+  std::vector<log::RowChange> changes;
+  changes.reserve(rows.size());
+  for (const Replacement& copy : std::span(cleaning.replacements).last(rows.size())) {
+    log::Row row = rows[changes.size()];
+    if (copy.stream != record->id || copy.size != row.size || copy.properties < row.properties ||
+        copy.upload_bytes > 0)
+      return {OutcomeCode::rejected};
+    row.id = copy.id;
+    changes.push_back({row.offset, row});
+  }
+  for (const log::RowChange& change : changes)
+    bodies_.add_message(change.replacement->id, 1);
+  for (const log::Row& row : rows)
+    bodies_.release(row.id, effects);
+  if (!changes.empty()) {
+    record->messages.replace_in_log(changes, cleaning.entry);
+    record->cleaning.edit().regrouped_at = cleaning.entry;
+  }
+  record->cleaning.edit().regrouping = command->progress;
+  effects.cleaned.push_back(record->id);
   queues_.mark_changed(record->id);
   return {};
 }

@@ -18,7 +18,7 @@
 
 namespace warren::queue {
 
-// A cleaned batch, which was published with RestoredAs::replacement.
+// A cleaned batch or the copy of a row, which was published with RestoredAs::replacement.
 struct Replacement {
   MessageId id;
   QueueId stream;
@@ -34,6 +34,7 @@ struct Cleaning {
   std::string_view command;  // an encoded log::CleanCommand
   std::vector<Replacement> replacements;
   EntryIndex entry;
+  bool is_regrouping = false;  // the command is a log::RegroupCommand instead
 };
 
 class StreamCleaning {
@@ -56,6 +57,7 @@ class StreamCleaning {
   };
 
   Outcome try_apply(const Cleaning& cleaning, Effects& effects);
+  Outcome regroup(const Cleaning& cleaning, Effects& effects);
   // Returns nothing if the command must be rejected.
   std::optional<std::vector<Change>> find_changes(const QueueRecord& record,
                                                   std::span<const log::CleanCommand::Edit> edits,

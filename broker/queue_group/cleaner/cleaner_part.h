@@ -8,9 +8,15 @@
 
 namespace warren::queue_group {
 
+constexpr queue::PartId regrouping_part_id{8};
+
 class CleanerPart final : public ReplicatedPart {
  public:
   static PartType type();
+  // The same for the commands that regroup rows, with a RegroupWatch.
+  static PartType regrouping_type();
+
+  explicit CleanerPart(queue::PartId id) : id_(id) {}
 
   std::unique_ptr<PartLeader> lead(const LedGroup& group, queue::StampClock clock) const override;
 
@@ -22,6 +28,9 @@ class CleanerPart final : public ReplicatedPart {
   void snapshot(std::vector<StatePart>&) const override {}
   void take_changes(bool, std::vector<StatePart>&) override {}
   bool restore(std::string_view, std::string_view) override { return false; }
+
+ private:
+  const queue::PartId id_;
 };
 
 }  // namespace warren::queue_group

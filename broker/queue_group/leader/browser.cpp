@@ -5,6 +5,7 @@
 
 #include "broker/queue/stream/start_in_page.h"
 #include "broker/queue_group/annotated_content.h"
+#include "broker/queue_group/regrouping/replaced_row.h"
 
 namespace warren::queue_group {
 
@@ -98,6 +99,11 @@ void Browser::answer_pages() {
     for (queue::Delivery& message : std::exchange(page.response.page.messages, {})) {
       const Wanted& entry = **wanted++;
       const queue::Content* content = entry.at(message.held.message.slot);
+      if (is_replaced_row(group_.machine().find(message.queue), *message.offset,
+                          message.held.message, content)) {
+        page.response.page.next = *message.offset;
+        break;
+      }
       if (content == nullptr) continue;
       // The message was removed during the read, and trimmed from its entry.
       const bool needs_body = page.is_indexed || content->is_batch();

@@ -99,6 +99,11 @@ bool EntryBuilder::is_complete() const {
 
 // Closes the entry if it may not have this batch too.
 bool EntryBuilder::make_room(const Incoming& incoming) {
+  if (incoming.decoded && incoming.decoded->has_part_commands &&
+      is_replacement(incoming.decoded->commands.front())) {
+    next_.is_closed = !next_.mix.try_add_alone();
+    return !next_.is_closed;
+  }
   const QueueId stream = incoming.decoded ? log_stream_of(incoming.decoded->commands) : QueueId();
   next_.is_closed =
       !next_.mix.try_add(stream, incoming.batch.payload.size(), group_.config.own_entry_bytes);

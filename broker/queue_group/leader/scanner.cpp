@@ -4,6 +4,7 @@
 
 #include "broker/queue/stream/start_in_page.h"
 #include "broker/queue_group/annotated_content.h"
+#include "broker/queue_group/regrouping/replaced_row.h"
 
 namespace warren::queue_group {
 
@@ -41,6 +42,13 @@ bool Scanner::advance(Page& page) {
     page.entries.pop_front();
     const EntryIndex index = page.items[page.copied].message.id.entry;
     do {
+      const auto& [position, message, state, due] = page.items[page.copied];
+      if (position.section == queue::ScanPosition::Section::queued &&
+          is_replaced_row(group_.machine().find(page.queue), message.ordinal, message.id,
+                          entry->at(message.id.slot))) {
+        page.reply.page.next = position;
+        return true;
+      }
       copy(page, page.items[page.copied++], *entry);
     } while (page.copied < page.asked && page.items[page.copied].message.id.entry == index &&
              !is_full(page));

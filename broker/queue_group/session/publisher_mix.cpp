@@ -2,6 +2,8 @@
 
 #include <variant>
 
+#include "broker/queue_group/log_runs.h"
+
 namespace warren::queue_group {
 
 namespace {
@@ -16,12 +18,12 @@ struct PublishedInTurn {
   std::uint64_t channel = 0, bytes = 0, messages = 0;
 };
 
-// Dead letters are left out, because no client waits for their confirms.
+// Dead letters and replacements are left out, because no client waits for their confirms.
 PublishedInTurn count_publishes(std::span<const queue::ClientCommand> commands) {
   PublishedInTurn turn;
   for (const queue::ClientCommand& command : commands) {
     const auto* publish = std::get_if<queue::Publish>(&command);
-    if (publish == nullptr || publish->content.dead_letter) continue;
+    if (publish == nullptr || publish->content.dead_letter || is_replacement(command)) continue;
     if (turn.messages++ == 0) turn.channel = publish->origin.channel;
     turn.bytes += publish->content.size() + publish->upload_octets;
   }

@@ -10,6 +10,7 @@
 #include "broker/cluster/placement/replica_inventory.h"
 #include "broker/queue_group/cleaner/cleaner_part.h"
 #include "broker/service/backend/moves/move_agent.h"
+#include "broker/service/backend/regrouper.h"
 #include "broker/service/call_sequencer.h"
 #include "broker/service/log/cleaner/log_cleaner.h"
 
@@ -30,6 +31,7 @@ BackendConfig completed(BackendConfig config, std::size_t reactors) {
   for (const PartDefinition& part : config.parts)
     config.lanes.leader.parts.push_back(part.type);
   config.lanes.leader.parts.push_back(queue_group::CleanerPart::type());
+  config.lanes.leader.parts.push_back(queue_group::CleanerPart::regrouping_type());
   config.lanes.leader.cleaner = config.cleaner.times;
   return config;
 }
@@ -90,8 +92,15 @@ Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> pl
   cleaner_ = std::make_unique<LogCleaner>(
       config_.cleaner, LogCleaner::Ports{last.reactor(), last.client_groups(), last.definitions(),
                                          last.log(), memory_});
-  for (const auto& sink : event_sinks_)
-    sink->add_worker(queue::cleaner_part_id, cleaner_->make_worker());
+  for (std::size_t i = 0; i < lanes_.size(); ++i) {
+    ReactorEventSink& sink = *event_sinks_[i];
+    sink.add_worker(queue::cleaner_part_id, cleaner_->make_worker());
+    const Regrouper::Surroundings around{lanes_.at(i),       *places[i].store, sink.client_groups(),
+                                         sink.definitions(), *cleaner_,        memory_};
+    sink.add_worker(
+        queue_group::regrouping_part_id,
+        std::make_unique<Regrouper>(config_.cleaner, config_.lanes.leader.own_entry_bytes, around));
+  }
   std::vector<MovingGroups*> groups;
   for (const auto& sink : event_sinks_)
     groups.push_back(&sink->client_groups());

@@ -12,6 +12,7 @@
 #include "broker/log/sequences.h"
 #include "broker/queue/stream/cleaning_schedule.h"
 #include "broker/queue/stream/stream_rows.h"
+#include "broker/queue_group/cleaner/cleaner_part.h"
 #include "tests/fuzz/commands/checked_group.h"
 #include "tests/fuzz/commands/queue_kinds.h"
 
@@ -96,6 +97,24 @@ class MessageBatch {
     // Retention can drop rows while the cleaner works.
     if (draw_.one_in(4)) group_.apply({.stamp = now.next(draw_.number(day_ms))});
     add(queue::PartCommand{{}, queue::cleaner_part_id, command.encode()});
+  }
+
+  void add_regrouping() {
+    const log::Index* index = queue_.messages.log();
+    if (index == nullptr) return add_records();
+    const Ordinal first = index->front().offset.next(draw_.below(8));
+    log::RegroupCommand command{
+        queue_.id, group_.machine().term(), queue_.cleaning->changed_at, {first, first}};
+    index->for_each(first, [&](const log::Row& row) {
+      add_publish({.content = {.properties = keep(std::string(row.properties, '\0')),
+                               .body = keep(std::string(row.size, 'c'))},
+                   .queues = {queue_.id},
+                   .restored = {.as = queue::RestoredAs::replacement}});
+      command.offsets.end = command.progress.checked_to = row.end();
+      return !draw_.one_in(8);
+    });
+    if (draw_.one_in(4)) group_.apply({.stamp = group_.state().stamp().next(draw_.number(day_ms))});
+    add(queue::PartCommand{{}, queue_group::regrouping_part_id, command.encode()});
   }
 
  private:

@@ -229,7 +229,10 @@ class QueueCommands {
   void move_or_clean() {
     if (record().stream) {
       MessageBatch batch(draw_, group(), id());
-      batch.add_cleaning();
+      if (draw_.one_in(3))
+        batch.add_regrouping();
+      else
+        batch.add_cleaning();
       return batch.send();
     }
     std::size_t& home = queues_.at(kind_).group;

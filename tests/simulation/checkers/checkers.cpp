@@ -263,12 +263,10 @@ void Checkers::on_delivery(GroupId group, const queue::Delivery& delivery) {
 void Checkers::check_stream(GroupId group, const Key& key, const queue::Delivery& delivery) {
   const MessageId message = delivery.held.message;
   const bool letter = is_letter(group, message);
-  if (!streams.on_message(delivery.queue, *delivery.offset, message, key.publisher, key.sequence,
-                          !letter))
+  if (!streams.on_message(delivery.queue, *delivery.offset, key.publisher, key.sequence, !letter))
     return;
   if (letter) return on_gone(group, key, message);
-  const auto [id, fresh] = ids_.try_emplace({key, delivery.queue}, message);
-  if (!fresh && id->second != message)
+  if (!ids_.try_emplace({key, delivery.queue}, message).second)
     world_.violation(fmt::format("stream {}: {}:{} is there twice", delivery.queue, key.publisher,
                                  key.sequence));
 }

@@ -36,11 +36,11 @@ void StreamChecker::on_acknowledged(std::uint64_t channel, Ordinal offset) {
   }
 }
 
-bool StreamChecker::on_message(QueueId queue, Ordinal offset, MessageId message,
-                               std::uint64_t publisher, std::uint64_t sequence, bool in_order) {
-  const auto [seen, fresh] =
-      log_.try_emplace({queue, offset}, Seen{message, publisher, sequence, in_order});
-  if (!fresh && (seen->second.message != message || seen->second.sequence != sequence))
+bool StreamChecker::on_message(QueueId queue, Ordinal offset, std::uint64_t publisher,
+                               std::uint64_t sequence, bool in_order) {
+  const auto [seen, fresh] = log_.try_emplace({queue, offset}, Seen{publisher, sequence, in_order});
+  if (!fresh && (seen->second.publisher != publisher || seen->second.in_order != in_order ||
+                 seen->second.sequence != sequence))
     world_.violation(fmt::format("stream {}: offset {} is {}:{} to one reader and {}:{} to another",
                                  queue, offset, seen->second.publisher, seen->second.sequence,
                                  publisher, sequence));

@@ -23,8 +23,8 @@ class StreamChecker {
   void on_read(std::uint64_t channel, Ordinal offset);
   void on_acknowledged(std::uint64_t channel, Ordinal offset);
   // True: nobody has seen that offset before.
-  bool on_message(QueueId queue, Ordinal offset, MessageId message, std::uint64_t publisher,
-                  std::uint64_t sequence, bool in_order);
+  bool on_message(QueueId queue, Ordinal offset, std::uint64_t publisher, std::uint64_t sequence,
+                  bool in_order);
   // Has the channel read everything below?
   bool is_at(std::uint64_t channel, Ordinal next) const;
   // Each publisher's messages stand in the order in which it sent them.
@@ -41,7 +41,6 @@ class StreamChecker {
     std::set<Ordinal> above;
   };
   struct Seen {
-    MessageId message;
     std::uint64_t publisher = 0, sequence = 0;
     bool in_order = false;
   };

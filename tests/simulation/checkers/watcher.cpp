@@ -27,6 +27,7 @@ void Watcher::on_loaded() {
       ++cluster_.world.tally["restart from a snapshot with annotations"];
     state->machine().for_each_queue([this](const queue::QueueRecord& record) {
       if (record.cleaning->changed_at) ++cluster_.world.tally["restart with a cleaned topic"];
+      if (record.cleaning->regrouped_at) ++cluster_.world.tally["restart with regrouped rows"];
       if (!record.producers->empty())
         ++cluster_.world.tally["restart from a snapshot with producers"];
     });

@@ -10,8 +10,10 @@
 #include <string>
 #include <utility>
 
+#include "broker/catalog/arguments.h"
 #include "broker/catalog/backup_parameters.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/regrouping.h"
 #include "broker/catalog/topics/topic_settings.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
@@ -55,20 +57,24 @@ Response describe_for_backup(const catalog::Snapshot& catalog) {
     if (group.id) groups.emplace_back(std::to_string(group.id.value));
   });
   std::set<NodeId> hosts;
-  bool has_compacted_topics = false;
+  bool has_compacted_topics = false, has_streams = false;
   catalog.visit_queues([&](const catalog::QueueInfo& queue) {
     has_compacted_topics |= queue.topic && queue.topic->parsed.compacts;
+    has_streams |= catalog::is_stream(queue.arguments);
     if (is_local(queue.group) && !queue.exclusive) hosts.insert(node_of_local(queue.group));
   });
   for (const NodeId host : hosts)
     if (const catalog::NodeInfo* node = catalog.node(host))
       groups.emplace_back(backup_name_of(*node));
+  // An older warrenctl pauses the cleaner, and so regrouping, only for compacted topics.
+  const bool has_regrouping = has_streams && catalog.allows(catalog::regrouping_level);
   return {200, json::object{{"cluster_id", fmt::format("{:016x}", catalog.cluster_id())},
                             {"cluster_name", catalog.cluster_name()},
                             {"queues", catalog.queue_count()},
                             {"has_saved_state", catalog.allows(catalog::saved_state_level)},
                             {"has_batches", catalog.allows(catalog::log_engine_level)},
-                            {"has_compacted_topics", has_compacted_topics},
+                            {"has_compacted_topics", has_compacted_topics || has_regrouping},
+                            {"has_regrouping", has_regrouping},
                             {"groups", std::move(groups)}}};
 }
 
@@ -139,9 +145,11 @@ awaitable<Response> change_transfer_pause(Context& context, Request request) {
 
 awaitable<Response> put_cleaner_pause(Context& context, Request request) {
   if (auto refused = refuse_backup(context)) co_return *std::move(refused);
+  const char* name = request.query_value("only_regrouping") ? catalog::regrouping_pause_parameter
+                                                            : catalog::cleaner_pause_parameter;
   co_return co_await answer_change(
       context, request,
-      catalog::PutParameter{"", catalog::internal_component, catalog::cleaner_pause_parameter,
+      catalog::PutParameter{"", catalog::internal_component, name,
                             std::to_string(context.catalog()->index().value)});
 }
 

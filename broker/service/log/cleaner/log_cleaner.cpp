@@ -7,7 +7,6 @@
 #include <functional>
 #include <utility>
 
-#include "broker/catalog/backup_parameters.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/reactor.h"
 
@@ -17,8 +16,7 @@ namespace {
 
 // A group without a quorum must not keep the cleaner from the streams of the others.
 constexpr Milliseconds clean_command_time_limit{15'000};
-// A backup renews its pause every 2 s, and a renewal may take 5 s.
-constexpr Milliseconds cleaner_pause_time{10'000}, cleaner_pause_poll{250};
+constexpr Milliseconds cleaner_pause_poll{250};
 // Handling a row takes about as long as handling this many bytes.
 constexpr std::uint64_t cleaned_row_cost_bytes = 128;
 
@@ -57,7 +55,24 @@ std::unique_ptr<PartWorker> LogCleaner::make_worker() {
 void LogCleaner::on_due(QueueId stream) {
   if (is_stopped_) return;
   backlog_.add(stream, ports_.reactor.now());
-  if (!job_) begin_next();
+  begin_next();
+}
+
+void LogCleaner::request_turn(std::function<void()> begin) {
+  ports_.reactor.post([this, begin = std::move(begin)] {
+    waiting_turns_.push_back(begin);
+    begin_next();
+  });
+}
+
+// Passes and lent turns alternate, so that neither starves.
+void LogCleaner::end_turn(std::uint64_t regrouped_bytes) {
+  ports_.reactor.post([this, regrouped_bytes] {
+    has_lent_turn_ = false;
+    reading_.regrouped_bytes += regrouped_bytes;
+    if (!is_stopped_) begin_job();
+    begin_next();
+  });
 }
 
 void LogCleaner::stop() {
@@ -67,8 +82,17 @@ void LogCleaner::stop() {
   expiry_timer_.cancel();
 }
 
-// A stream may have waited for long, so its plan is made only now.
 void LogCleaner::begin_next() {
+  if (job_ || has_lent_turn_ || is_stopped_) return;
+  if (waiting_turns_.empty()) return begin_job();
+  has_lent_turn_ = true;
+  waiting_turns_.front()();
+  waiting_turns_.pop_front();
+  report();
+}
+
+// A stream may have waited for long, so its plan is made only now.
+void LogCleaner::begin_job() {
   while (const auto stream = backlog_.take()) {
     const catalog::QueueInfo* info = ports_.definitions.catalog()->queue(*stream);
     if (info == nullptr) continue;
@@ -95,7 +119,8 @@ void LogCleaner::on_plan(const Result<std::optional<Bytes>>& answer) {
 
 void LogCleaner::advance() {
   const BootTime now = ports_.reactor.now();
-  if (is_paused_by_backup()) return job_timer_.start(cleaner_pause_poll, [this] { advance(); });
+  if (pause_.holds(*ports_.definitions.catalog(), now))
+    return job_timer_.start(cleaner_pause_poll, [this] { advance(); });
   if (now < paced_until_) return job_timer_.start(paced_until_ - now, [this] { advance(); });
   paced_until_ = now;
   report();
@@ -107,18 +132,6 @@ void LogCleaner::advance() {
                    .waits = false,
                    .obeys_pause = false},
                   job_->guard.guard(std::bind_front(&LogCleaner::on_page, this)));
-}
-
-// The cleaner does not watch the catalog while it is idle, so it takes any new value for a renewal.
-bool LogCleaner::is_paused_by_backup() {
-  const BootTime now = ports_.reactor.now();
-  const catalog::ParameterInfo* pause = ports_.definitions.catalog()->parameters().find(
-      {"", catalog::internal_component, catalog::cleaner_pause_parameter});
-  if (pause != nullptr && pause->value != pause_value_) {
-    pause_value_ = pause->value;
-    paused_until_ = now + cleaner_pause_time;
-  }
-  return now < paused_until_;
 }
 
 // A batch in parts is taken alone, so that only one is in memory.

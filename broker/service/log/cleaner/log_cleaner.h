@@ -4,7 +4,10 @@
 // docs/internals/decisions/0055-the-cleaner.md.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -14,6 +17,7 @@
 #include "broker/runtime/timer.h"
 #include "broker/service/backend/part_worker.h"
 #include "broker/service/callback_guard.h"
+#include "broker/service/log/cleaner/backup_pause.h"
 #include "broker/service/log/cleaner/cleaning_backlog.h"
 #include "broker/service/log/cleaner/cleaning_pass.h"
 #include "broker/service/log/log.h"
@@ -37,8 +41,13 @@ class LogCleaner final : private GroupSink {
   std::unique_ptr<PartWorker> make_worker();
   // A leader on this node has found the stream due.
   void on_due(QueueId stream);
+  // For a Regrouper, which must not change rows during a pass. `begin` is called on this reactor
+  // between passes, and nothing else begins until end_turn(). Both may be called on any thread.
+  void request_turn(std::function<void()> begin);
+  void end_turn(std::uint64_t regrouped_bytes);
   // Abandons the pass that is under way, and begins no other.
   void stop();
+  bool is_stopped() const { return is_stopped_; }  // any thread
 
  private:
   struct Job {
@@ -50,10 +59,10 @@ class LogCleaner final : private GroupSink {
   };
 
   void begin_next();
+  void begin_job();
   void on_plan(const Result<std::optional<Bytes>>& answer);
   // Commits or reads what is next, once the pace and backups allow it.
   void advance();
-  bool is_paused_by_backup();
   void on_page(Result<LogPage> page);
   void read_parts(LogItem item, std::vector<Bytes> parts);
   void process(std::vector<StoredRow> rows);
@@ -77,9 +86,11 @@ class LogCleaner final : private GroupSink {
   std::uint64_t key_ = 0;          // opened by the first command
   std::uint64_t awaited_tag_ = 0;  // of the command that is under way; it rises after each
   std::uint32_t last_upload_ = 0;
-  BootTime paced_until_{}, paused_until_{};
-  std::string pause_value_;
-  bool is_stopped_ = false;
+  BootTime paced_until_{};
+  BackupPause pause_{catalog::cleaner_pause_parameter};
+  std::deque<std::function<void()>> waiting_turns_;
+  bool has_lent_turn_ = false;
+  std::atomic<bool> is_stopped_ = false;
   runtime::Timer job_timer_, expiry_timer_;
   std::unique_ptr<runtime::Scheduler> thread_;  // started by the first pass
 };
