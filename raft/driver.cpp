@@ -114,12 +114,25 @@ Raft* Driver::touch(GroupId id) {
   return group->raft.get();
 }
 
+// Resting leaders send their heartbeats together with the reply to another node's. The nodes thus
+// fall into step, and share their packets and wake-ups.
 void Driver::receive(std::vector<Message> messages) {
+  bool has_heartbeat = false;
   for (Message& message : messages) {
     const Group* group = find(message.group);
     if (group == nullptr || message.to != group->raft->self()) continue;
+    has_heartbeat |= message.kind == MessageKind::heartbeat_request;
     touch(message.group)->step(std::move(message));
   }
+  // Advancing ticks_ would make a pending write look older.
+  if (!has_heartbeat || !pending_writes_.empty()) return;
+  std::uint32_t skipped = 0;
+  for (const auto& [id, group] : groups_)
+    if (const std::uint32_t early = group->raft->beat_early(ticks_)) {
+      skipped = early;
+      dirty_.insert(id);
+    }
+  ticks_ += skipped;
 }
 
 void Driver::tick(std::uint32_t read_ticks) {

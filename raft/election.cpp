@@ -80,6 +80,14 @@ void Raft::beat() {
   confirm_reads();
 }
 
+std::uint32_t Raft::beat_early(std::uint32_t clock) {
+  if (role_ != Role::leader || !rests()) return 0;
+  const std::uint32_t left = ticks_until_due(clock);
+  if (left > config_.rest_ticks / 2) return 0;
+  beat();
+  return left;
+}
+
 void Raft::tick_leader(std::uint32_t clock) {
   ++heartbeat_.elapsed;
   if (rests() ? clock % config_.rest_ticks == 0 : heartbeat_.elapsed >= config_.heartbeat_ticks)

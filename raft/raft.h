@@ -52,6 +52,9 @@ class Raft {
   void tick(const DiskWaits& waits = {}, std::uint32_t clock = 0);
   // No tick does anything before so many have come, 1 at least.
   std::uint32_t ticks_until_due(std::uint32_t clock) const;
+  // A resting leader sends its heartbeats now, if at least half of its rest is over. Returns by how
+  // many ticks that is early, or 0 if it sends nothing.
+  std::uint32_t beat_early(std::uint32_t clock);
   void on_persisted(std::uint64_t number);  // of a Ready, in order
   void on_peer_reset(std::uint32_t node);   // its process seems gone
   // The store has lost writes that it acknowledged: from here on as StoredGroup::abstain. False:

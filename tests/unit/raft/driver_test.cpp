@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <string>
+#include <utility>
 
 #include "tests/support/memory_log_store.h"
 
@@ -92,6 +94,78 @@ TEST_F(DriverTest, OneTurnIsOneSendForEachPeersNode) {
   EXPECT_EQ(sends_[0].node, 2U);
   EXPECT_EQ(sends_[0].urgent.size(), 5U);
   EXPECT_TRUE(sends_[0].bulk.empty());
+}
+
+// Leads groups 1 and 2, which have just sent their heartbeats, and follows node 2 in group 3.
+class RestingDriverTest : public DriverTest {
+ protected:
+  RestingDriverTest() {
+    config_.rest_ticks = 30;
+    create(1, 2);
+    create(2, 2);
+    wait(300);
+    create(3, 2);
+    hear_heartbeat();
+  }
+  // These three return the number of heartbeats that were sent.
+  int answer_all() {
+    int heartbeats = 0;
+    for (settle(); !sends_.empty(); settle())
+      for (const Send& sent : std::exchange(sends_, {}))
+        for (const auto& messages : {sent.urgent, sent.bulk})
+          for (const Message& message : messages) {
+            heartbeats += message.kind == MessageKind::heartbeat_request ? 1 : 0;
+            answer(message);
+          }
+    return heartbeats;
+  }
+  int wait(int ticks) {
+    int heartbeats = 0;
+    for (; ticks > 0; --ticks) {
+      driver_.tick();
+      heartbeats += answer_all();
+    }
+    return heartbeats;
+  }
+  int hear_heartbeat() {
+    Message message;
+    message.kind = MessageKind::heartbeat_request;
+    message.group = GroupId(3);
+    message.term = Term(2);
+    message.from = driver_member(2);
+    message.to = driver_member(1);
+    driver_.receive({message});
+    driver_.turn();
+    EXPECT_LE(sends_.size(), 1U);
+    return answer_all();
+  }
+  void answer(Message message) {
+    using enum MessageKind;
+    const std::map<MessageKind, MessageKind> replies{{pre_vote_request, pre_vote_reply},
+                                                     {vote_request, vote_reply},
+                                                     {append_request, append_reply},
+                                                     {heartbeat_request, heartbeat_reply}};
+    if (!replies.contains(message.kind)) return;
+    message.kind = replies.at(message.kind);
+    message.index = Index(message.index.value + message.entries.size());
+    std::swap(message.from, message.to);
+    driver_.receive({message});
+  }
+};
+
+TEST_F(RestingDriverTest, HeartbeatsJoinAReplyInTheSecondHalfOfTheRest) {
+  EXPECT_EQ(wait(15), 0);
+  EXPECT_EQ(hear_heartbeat(), 2);
+  EXPECT_EQ(hear_heartbeat(), 0);
+  EXPECT_EQ(wait(29), 0);
+  EXPECT_EQ(wait(1), 2);
+}
+
+TEST_F(RestingDriverTest, AnEarlierReplyNeitherAddsNorDelaysHeartbeats) {
+  EXPECT_EQ(wait(14), 0);
+  EXPECT_EQ(hear_heartbeat(), 0);
+  EXPECT_EQ(wait(15), 0);
+  EXPECT_EQ(wait(1), 2);
 }
 
 TEST_F(DriverTest, AGroupOfOneCommitsOnItsOwnDisk) {
