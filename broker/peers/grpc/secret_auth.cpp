@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <openssl/crypto.h>
-#include <openssl/hmac.h>
+#include <openssl/evp.h>
+#include <openssl/params.h>
 #include <openssl/rand.h>
 #include <array>
 #include <charconv>
+#include <memory>
 #include <utility>
 
 #include "broker/base/check.h"
@@ -27,12 +29,33 @@ std::string random_text() {
   return fmt::format("{:02x}", fmt::join(bytes, ""));
 }
 
-std::string hmac(std::string_view key, std::string_view text) {
+using MacContext = std::unique_ptr<EVP_MAC_CTX, decltype(&EVP_MAC_CTX_free)>;
+
+MacContext make_hmac_context() {
+  EVP_MAC* algorithm = EVP_MAC_fetch(nullptr, "HMAC", nullptr);
+  CHECK(algorithm != nullptr, "OpenSSL has no HMAC");
+  MacContext context(EVP_MAC_CTX_new(algorithm), EVP_MAC_CTX_free);
+  EVP_MAC_free(algorithm);
+  std::string digest = "SHA256";
+  const std::array parameters{OSSL_PARAM_construct_utf8_string("digest", digest.data(), 0),
+                              OSSL_PARAM_construct_end()};
+  const bool is_made = context && EVP_MAC_CTX_set_params(context.get(), parameters.data()) == 1;
+  CHECK(is_made, "OpenSSL has no HMAC-SHA256");
+  return context;
+}
+
+// OpenSSL's HMAC() looks up its algorithms by name in each call, which costs more than the hash.
+std::string hmac(const std::string& key, std::string_view text) {
+  thread_local const MacContext context = make_hmac_context();
   std::array<unsigned char, 32> sum{};
-  const auto* done =
-      HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-           reinterpret_cast<const unsigned char*>(text.data()), text.size(), sum.data(), nullptr);
-  CHECK(done != nullptr, "OpenSSL has no HMAC-SHA256");
+  std::size_t size = 0;
+  const bool is_done =
+      EVP_MAC_init(context.get(), reinterpret_cast<const unsigned char*>(key.data()), key.size(),
+                   nullptr) == 1 &&
+      EVP_MAC_update(context.get(), reinterpret_cast<const unsigned char*>(text.data()),
+                     text.size()) == 1 &&
+      EVP_MAC_final(context.get(), sum.data(), &size, sum.size()) == 1;
+  CHECK(is_done, "OpenSSL cannot compute an HMAC");
   return fmt::format("{:02x}", fmt::join(sum, ""));
 }
 
