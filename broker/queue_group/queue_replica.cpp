@@ -35,7 +35,18 @@ bool QueueReplica::on_applied(BootTime now, raft_group::IndexRanges& dead) {
   if (Observer* observer = setting_.config.observer) observer->on_applied(id_, applied);
   if (leader_) leader_->on_applied(applied, now);
   if (watcher_ != nullptr) watcher_->on_applied(applied);
+  if (light_publishers_ != nullptr) find_light_publishers(applied, now);
   return !applied.queues.dead_entries.empty() || !applied.queues.settled.empty();
+}
+
+// The log does not name channels, so another node is light if all of its recent batches were.
+void QueueReplica::find_light_publishers(const QueueApplied& applied, BootTime now) {
+  for (const QueueApplied::Recorded& batch : applied.recorded) {
+    if (batch.messages == 0 || batch.session.node == setting_.config.self) continue;
+    BootTime& floods_until = floods_[batch.session.node];
+    if (is_flood(batch.bytes, batch.messages)) floods_until = now + publisher_memory;
+    if (now >= floods_until) light_publishers_->on_publish(now);
+  }
 }
 
 void QueueReplica::for_each_named(EntryIndex through,

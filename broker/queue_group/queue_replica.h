@@ -2,9 +2,11 @@
 // is the leader. On the group's reactor; pure.
 #pragma once
 
+#include <map>
 #include <memory>
 
 #include "broker/queue_group/leader/queue_leader.h"
+#include "broker/queue_group/light_publishers.h"
 #include "broker/raft_group/replica.h"
 
 namespace warren::queue_group {
@@ -58,8 +60,12 @@ class QueueReplica final : public raft_group::Replica {
 
   QueueLeader* leader() const { return leader_.get(); }
   void set_watcher(ReplicaWatcher* watcher) { watcher_ = watcher; }  // null: none
+  // Reports those of other nodes from now on. The argument outlives this.
+  void report_to(LightPublishers& light_publishers) { light_publishers_ = &light_publishers; }
 
  private:
+  void find_light_publishers(const QueueApplied& applied, BootTime now);
+
   const GroupId id_;
   raft_group::Ports& ports_;
   const LeaderSetting& setting_;
@@ -68,6 +74,8 @@ class QueueReplica final : public raft_group::Replica {
   QueueApplied applied_;                 // accumulated since the last on_applied()
   std::shared_ptr<QueueLeader> leader_;  // shared, because a read may complete after the term
   ReplicaWatcher* watcher_ = nullptr;
+  LightPublishers* light_publishers_ = nullptr;
+  std::map<NodeId, BootTime> floods_;  // when each node stops counting as a flood
 };
 
 }  // namespace warren::queue_group

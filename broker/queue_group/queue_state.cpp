@@ -381,7 +381,8 @@ Result<void> QueueState::apply_batch(const EntryBatch& batch, EntryIndex index,
   }
   ledger_.record(batch.session, batch.number, std::move(octets));
   ledger_.release(batch.session, batch.released);
-  applied.recorded.push_back({batch.session, batch.number});
+  applied.recorded.push_back(
+      {batch.session, batch.number, batch.blob.size(), next_slot - first_slot});
   return {};
 }
 

@@ -22,6 +22,8 @@ struct QueueApplied {
   struct Recorded {
     SessionId session;
     BatchNumber number;
+    std::uint64_t bytes = 0;
+    std::uint32_t messages = 0;  // publishes, and parts of large bodies
   };
   std::vector<Recorded> recorded;  // batches that got their outcome
   std::vector<SessionId> ended;

@@ -79,7 +79,11 @@ Lane::Lane(runtime::Scheduler& reactor, LaneConfig config, raft_group::GroupStor
 raft_group::GroupSet::Owner Lane::as_owner() {
   const auto make_replica = [this](GroupId group,
                                    raft_group::Ports& ports) -> raft_group::Replica& {
-    if (group != catalog_group_id) return queues_.make(group, ports);
+    if (group != catalog_group_id) {
+      queue_group::QueueReplica& replica = queues_.make(group, ports);
+      replica.report_to(*config_.session.publish_room->light_publishers);
+      return replica;
+    }
     catalog_ = std::make_unique<catalog_group::CatalogReplica>(
         ports, config_.lease, around_.on_catalog, config_.catalog_observer);
     return *catalog_;

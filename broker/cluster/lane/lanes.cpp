@@ -28,12 +28,14 @@ Lanes::Lanes(LaneConfig config, std::span<const Place> places, peers::Wire& wire
   config.leader.self = config.self;
   config.groups.lease_limit = config.leader.dispatcher.attach_grace / 2;
   config.groups.snapshots.retain_bytes_in_all /= config.count;
+  const auto light_publishers = std::make_shared<queue_group::LightPublishers>();
   for (const Place& place : places) {
     config.index = lanes_.size();
     config.leader.cache_room =
         std::make_shared<queue_group::CacheRoom>(config.budget.entry_cache_bytes / config.count);
     config.session.publish_room =
         std::make_shared<queue_group::PublishRoom>(config.budget.publish_bytes / config.count);
+    config.session.publish_room->light_publishers = light_publishers;
     reactors_.push_back(place.reactor);
     lanes_.push_back(std::make_unique<Lane>(*place.reactor, config, *place.store, around_));
   }

@@ -2,20 +2,18 @@
 
 #include <variant>
 
+#include "broker/queue_group/light_publishers.h"
 #include "broker/queue_group/log_runs.h"
 
 namespace warren::queue_group {
 
 namespace {
 
-// A channel floods if it publishes this many bytes, or this many messages, in one turn.
-constexpr std::uint64_t flood_turn_bytes = 32u << 10, flood_turn_messages = 64;
 constexpr std::uint64_t min_flood_to_light_ratio = 8;
-// The minimum time for which a flood, or a light channel beside it, is remembered.
-constexpr Milliseconds mix_memory{1000};
 
 struct PublishedInTurn {
-  std::uint64_t channel = 0, bytes = 0, messages = 0;
+  std::uint64_t channel = 0, bytes = 0;
+  std::uint32_t messages = 0;
 };
 
 // Dead letters and replacements are left out, because no client waits for their confirms.
@@ -32,25 +30,27 @@ PublishedInTurn count_publishes(std::span<const queue::ClientCommand> commands) 
 
 }  // namespace
 
-void PublisherMix::on_submit(std::span<const queue::ClientCommand> commands, BootTime now) {
+bool PublisherMix::on_submit(std::span<const queue::ClientCommand> commands, BootTime now) {
   if (now >= next_cleanup_) forget_old_turns(now);
   const PublishedInTurn turn = count_publishes(commands);
-  if (turn.messages == 0) return;
-  if (turn.bytes >= flood_turn_bytes || turn.messages >= flood_turn_messages)
-    floods_[turn.channel] = now + mix_memory;
+  if (turn.messages == 0) return false;
+  if (is_flood(turn.bytes, turn.messages)) floods_[turn.channel] = now + publisher_memory;
   if (floods_.contains(turn.channel)) {
     flood_bytes_ += turn.bytes;
-  } else if (!floods_.empty()) {
-    light_bytes_ += turn.bytes;
-    light_until_ = now + mix_memory;
+    return false;
   }
+  if (!floods_.empty()) {
+    light_bytes_ += turn.bytes;
+    light_until_ = now + publisher_memory;
+  }
+  return true;
 }
 
 void PublisherMix::forget_old_turns(BootTime now) {
   std::erase_if(floods_, [now](const auto& flood) { return flood.second <= now; });
   flood_bytes_ = floods_.empty() ? 0 : flood_bytes_ / 2;
   light_bytes_ = floods_.empty() ? 0 : light_bytes_ / 2;
-  next_cleanup_ = now + mix_memory;
+  next_cleanup_ = now + publisher_memory;
 }
 
 bool PublisherMix::has_light_beside_flood(BootTime now) const {

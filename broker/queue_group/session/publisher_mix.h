@@ -14,7 +14,8 @@ namespace warren::queue_group {
 class PublisherMix {
  public:
   // `commands` are one client's turn, which is attributed to the channel of its first publish.
-  void on_submit(std::span<const queue::ClientCommand> commands, BootTime now);
+  // Returns true if they have publishes, and that channel is light.
+  bool on_submit(std::span<const queue::ClientCommand> commands, BootTime now);
   // False if the light channels together send a substantial part of the bytes, because the smaller
   // window would slow them down too.
   bool has_light_beside_flood(BootTime now) const;

@@ -16,6 +16,15 @@ using Phase = session::ClientStream::Phase;
 constexpr std::size_t bytes_per_target = 128;
 // The capacity, in commands, that is kept between batches.
 constexpr std::size_t kept_commands = 1024;
+// While floods are favoured, this many bytes may wait this long: enough to gather a full batch
+// while others commit. Small messages are excluded by their number, because they fill a commit
+// anyway, and acks would wait behind them.
+constexpr std::uint64_t flood_window_bytes = 3u << 20, flood_window_commands = 1024;
+constexpr Milliseconds flood_patience{100};
+
+LightPublishers* light_publishers_of(const SessionConfig& config) {
+  return config.publish_room ? config.publish_room->light_publishers.get() : nullptr;
+}
 
 // Replaces each checkout with the one that the leader knows. Messages that are no longer held are
 // left out of a requeue. Otherwise the leader gets them, and counts them as ignored.
@@ -65,7 +74,27 @@ bool SessionCommands::writable(BootTime now) const {
   if (stream_.phase() != Phase::flowing) return true;
   if (delays_light_publishers(now)) return false;
   const auto oldest = undecided_.oldest_batch_made();
-  return !oldest || now - *oldest < patience();
+  if (!oldest || now - *oldest < patience()) return true;
+  return bytes_ < flood_window_bytes && now - *oldest < flood_patience && favours_floods(now);
+}
+
+// Few large commits take much less CPU than many small ones, but would delay light publishers.
+bool SessionCommands::favours_floods(BootTime now) const {
+  const LightPublishers* light = light_publishers_of(config_);
+  return host_ == Host::none && submitted_ - decided_ < flood_window_commands && light != nullptr &&
+         !light->are_active(now);
+}
+
+// While the bytes of a full batch are in flight, further publishes wait until they fill another.
+// Any other command ends the wait, because an ack gives its consumer credit.
+bool SessionCommands::gathers_publishes(BootTime now) const {
+  if (bytes_ < config_.batch_bytes || !favours_floods(now)) return false;
+  std::uint64_t gathered = 0;
+  for (std::size_t i = 0; i < unsent_.size(); ++i) {
+    if (!std::holds_alternative<queue::Publish>(unsent_[i])) return false;
+    gathered += undecided_.unsent(i).bytes;
+  }
+  return gathered < config_.batch_bytes && bytes_ - gathered >= config_.batch_bytes;
 }
 
 // With a distant quorum, a small window would slow the flood down without saving anyone much time.
@@ -112,7 +141,8 @@ UndecidedCommand SessionCommands::waiting_for(const queue::ClientCommand& comman
 // unreachable host gets all of them or none.
 void SessionCommands::submit(std::vector<queue::ClientCommand> commands, Together together,
                              BootTime now) {
-  mix_.on_submit(commands, now);
+  if (mix_.on_submit(commands, now))
+    if (LightPublishers* light = light_publishers_of(config_)) light->on_publish(now);
   if (together == Together::no && unsent_.empty() && host_ != Host::unreachable && !has_ended() &&
       std::ranges::all_of(commands, is_ordinary))
     return adopt(std::move(commands), now);
@@ -215,7 +245,7 @@ void SessionCommands::drop_uploads(std::uint64_t key, BootTime now) {
 // settle are still claimed. A settle sent after its own claim would refer to a checkout that the
 // leader has just replaced, and would be refused.
 void SessionCommands::make_batches(CatalogIndex catalog_index, Holdings& holdings, BootTime now) {
-  if (stream_.phase() != Phase::flowing) return;
+  if (stream_.phase() != Phase::flowing || gathers_publishes(now)) return;
   std::span left(unsent_);
   while (!left.empty() && !stream_.full()) {
     std::size_t count = 0, bytes = 0;

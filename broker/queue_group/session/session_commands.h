@@ -68,6 +68,8 @@ class SessionCommands {
   bool has_ended() const { return stream_.phase() == session::ClientStream::Phase::ended; }
   BootTime patience() const;
   bool delays_light_publishers(BootTime now) const;
+  bool favours_floods(BootTime now) const;
+  bool gathers_publishes(BootTime now) const;
   void share_room();
 
   const SessionConfig& config_;

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "broker/base/clock.h"
+#include "broker/queue_group/light_publishers.h"
 #include "broker/queue_group/log_runs.h"
 #include "broker/session/client_stream.h"
 
@@ -17,6 +18,7 @@ struct PublishRoom {
   explicit PublishRoom(std::uint64_t most) : limit(most) {}
   const std::uint64_t limit;
   std::uint64_t bytes = 0;
+  std::shared_ptr<LightPublishers> light_publishers;  // of the node; null: assumed to be active
 };
 
 struct SessionConfig {

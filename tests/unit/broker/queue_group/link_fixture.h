@@ -109,7 +109,9 @@ class Leader : public raft_group::Ports {
 
 class Link : public ::testing::Test, public Told {
  protected:
-  explicit Link(const PartTypes& parts = {}) : leader(fixture.snapshot(), parts) {
+  explicit Link(const PartTypes& parts = {}, const SessionConfig& session = {})
+      : leader(fixture.snapshot(), parts),
+        client({NodeId(1), fixture.incarnation()}, session, *this) {
     client.set_catalog_index(fixture.index());
     leader.lead(Term(1), now);
     client.connect(now);
@@ -167,7 +169,7 @@ class Link : public ::testing::Test, public Told {
   CatalogFixture fixture;
   QueueId q = fixture.declare("q");
   Leader leader;
-  Program client{{NodeId(1), fixture.incarnation()}, {}, *this};
+  Program client;
   bool connected = true;
   std::uint64_t consumer = 0;
   std::optional<Result<ConsumerNumber>> consumed;
