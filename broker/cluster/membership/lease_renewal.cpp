@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/cluster/placement/lagging_leader.h"
+#include "broker/runtime/aligned_wait.h"
 #include "broker/runtime/log.h"
 
 namespace warren::cluster {
@@ -69,7 +70,14 @@ void LeaseRenewal::tick() {
   watch_disk(now);
   if (due(now) <= now && leader()) renew(now);
   publish();
-  timer_.start(std::max<BootTime>(due(now) - now, look_for_leader), [this] { tick(); });
+  // Nodes that renew at the same moment share the leader's heartbeat rounds.
+  const BootTime aligned = runtime::aligned_wait(renewal_, lane().reactor().wall_ms());
+  const bool renews_early = !asking_ && aligned < due(now) - now;
+  const BootTime wait = renews_early ? aligned : due(now) - now;
+  timer_.start(std::max<BootTime>(wait, look_for_leader), [this, renews_early] {
+    if (renews_early && leader()) renew(lane().reactor().now());
+    tick();
+  });
 }
 
 void LeaseRenewal::renew(BootTime now) {

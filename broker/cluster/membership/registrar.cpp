@@ -10,6 +10,7 @@
 #include "broker/catalog/placement.h"
 #include "broker/cluster/membership/name_check.h"
 #include "broker/cluster/placement/planner.h"
+#include "broker/runtime/aligned_wait.h"
 #include "broker/runtime/log.h"
 
 namespace warren::cluster {
@@ -117,7 +118,9 @@ void Registrar::tick() {
   if (leads() && !founded && commands_ == 0) initialize_catalog();
   plan();
   const bool calm = leads() && founded && !detect_dead_nodes(lane_.reactor().now());
-  timer_.start(calm ? failures_.period() : busy_period, [this] { tick(); });
+  const Milliseconds period = failures_.period();
+  timer_.start(calm ? runtime::aligned_wait(period, lane_.reactor().wall_ms()) : busy_period,
+               [this] { tick(); });
 }
 
 // Plans once per layout: each step changes the layout, and so does anything that invalidates a

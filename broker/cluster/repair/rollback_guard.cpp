@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/peers/queries.h"
+#include "broker/runtime/aligned_wait.h"
 #include "broker/runtime/log.h"
 #include "proto/rollback.pb.h"
 
@@ -150,7 +151,7 @@ void RollbackGuard::on_peer(NodeId node, peers::PeerEvent event) {
 void RollbackGuard::tick() {
   tell_all();
   review_protection();
-  timer_.start(tell_every, [this] { tick(); });
+  timer_.start(runtime::aligned_wait(tell_every, reactor().wall_ms()), [this] { tick(); });
 }
 
 void RollbackGuard::hold(NodeId from, std::vector<raft::Message> messages) {

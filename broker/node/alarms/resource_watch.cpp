@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/runtime/aligned_wait.h"
 #include "broker/runtime/log.h"
 
 namespace warren {
@@ -42,7 +43,7 @@ std::shared_ptr<ResourceWatch> ResourceWatch::start(const Parts& parts,
     watch->timer_ = std::make_unique<runtime::Timer>(watch->reactor_);
     watch->look();
     watch->tick_timer_ = std::make_unique<runtime::Timer>(watch->reactor_);
-    watch->tick_timer_->start_every(tick_period, [raw = watch.get()] { raw->tick(); });
+    watch->tick_timer_->start(tick_period, [raw = watch.get()] { raw->tick(); });
   });
   return watch;
 }
@@ -156,6 +157,7 @@ std::uint64_t ResourceWatch::look_at_disk() {
 }
 
 void ResourceWatch::tick() {
+  tick_timer_->start(runtime::aligned_wait(tick_period, reactor_.wall_ms()), [this] { tick(); });
   look();
   contexts_->all().front()->events().tend(reactor_.wall_ms());
   inspector_.local_node().sample_syncs();

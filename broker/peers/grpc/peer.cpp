@@ -15,8 +15,9 @@ namespace {
 
 // Short enough for a restarted node, and cheap enough for a dead one.
 constexpr Milliseconds retry_interval{100};
-// The bulk connection rarely fails alone, for example when a firewall drops its state.
-constexpr Milliseconds bulk_keepalive_interval{1500};
+// The bulk connection rarely fails alone, for example when a firewall drops its state. This is
+// due at every third call of tend(), even if that comes a little early.
+constexpr Milliseconds bulk_keepalive_interval{1250};
 constexpr Milliseconds silence_probe_limit{5000};
 // The sessions with a silent node end as soon as those with a node that is cut off. Publishers then
 // do not wait for its transient queues.

@@ -10,6 +10,8 @@
 #include "broker/peers/queries.h"
 #include "broker/peers/raft_codec.h"
 #include "broker/peers/session_codec.h"
+#include "broker/runtime/aligned_wait.h"
+#include "broker/runtime/system_clock.h"
 
 namespace warren::peers {
 
@@ -151,13 +153,19 @@ Milliseconds Peers::tend() {
     dismiss_guests();
     idle_channels_.close_expired(now);
     server_.end_untrusted();
-    bool all_up = true;
+    bool all_up = true, all_heard = true;
     for (const auto& [node, peer] : all()) {
       all_up &= peer->tend(now);
-      all_up &= peer->check_silence(server_.heard_from(node), now);
+      const Heard heard = server_.heard_from(node);
+      all_up &= peer->check_silence(heard, now);
+      all_heard &= now - heard.raft < SilenceWatch::quiet_time;
       probe_tls(*peer);
     }
-    tend_at_ = now + (all_up ? Peer::keepalive_interval : tend_what_is_down);
+    // A node without Raft traffic needs a keepalive each time, and a shorter wait would skip one.
+    const Milliseconds wait =
+        all_heard ? runtime::aligned_wait(Peer::keepalive_interval, runtime::wall_ms_now())
+                  : Peer::keepalive_interval;
+    tend_at_ = now + (all_up ? wait : tend_what_is_down);
   }
   return std::chrono::ceil<Milliseconds>(tend_at_ - now);
 }
