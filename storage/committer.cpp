@@ -3,6 +3,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/write_batch.h>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -14,6 +15,8 @@ namespace {
 
 // How long what nobody waits for may wait for somebody else's sync.
 constexpr std::chrono::milliseconds patience{200};
+// A batch up to this size reuses the memory of the last one, which is still in the CPU's cache.
+constexpr std::size_t reused_batch_bytes = 2u << 20;
 
 // Entries that compress very well would stay in the write-ahead log for gigabytes of messages. The
 // scrub does not check them there, and damage would cost the whole store instead of one entry.
@@ -131,7 +134,8 @@ WrittenBatch Committer::write(std::deque<Commit>& commits) {
     bytes += commit.bytes + 64;
     entries += commit.entries;
   }
-  rocksdb::WriteBatch batch(bytes);
+  thread_local rocksdb::WriteBatch batch(reused_batch_bytes);
+  if (bytes > reused_batch_bytes) batch = rocksdb::WriteBatch(bytes);
   for (Commit& commit : commits)
     commit.fill(batch);
   rocksdb::WriteOptions options;
@@ -142,7 +146,12 @@ WrittenBatch Committer::write(std::deque<Commit>& commits) {
                                  ". Confirmed messages are on disk; unconfirmed ones may be lost. "
                                  "Check the disk, then restart the node");
   database_.mark_synced();
-  return {entries, batch.GetDataSize(), std::chrono::steady_clock::now() - begun};
+  const WrittenBatch written{entries, batch.GetDataSize(),
+                             std::chrono::steady_clock::now() - begun};
+  if (std::max(bytes, written.bytes) > reused_batch_bytes)
+    batch = rocksdb::WriteBatch(reused_batch_bytes);
+  batch.Clear();
+  return written;
 }
 
 }  // namespace warren::storage

@@ -5,16 +5,17 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <string_view>
+
+#include "storage/disk/io_memory.h"
 
 namespace warren::storage {
 
 class WriteBuffer {
  public:
-  static constexpr std::size_t page_bytes = 4096;
+  static constexpr std::size_t page_bytes = IoMemory::page_bytes;
 
-  const char* data() const { return start_ + written_; }
+  const char* data() const { return memory_.data() + written_; }
   std::size_t size() const { return size_; }
   void append(const char* bytes, std::size_t count);
   void clear();  // call when the bytes have been written
@@ -28,9 +29,7 @@ class WriteBuffer {
  private:
   void reallocate(std::size_t capacity);
 
-  std::unique_ptr<char[]> memory_;
-  char* start_ = nullptr;  // the first page boundary in memory_
-  std::size_t capacity_ = 0;
+  IoMemory memory_;
   std::size_t written_ = 0;  // bytes before data()
   std::size_t size_ = 0;
   std::uint64_t total_written_ = 0;

@@ -1,6 +1,8 @@
 #include "storage/linked_blobs/wal_scanner.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 
 #include "storage/integrity/crc32c.h"
 #include "storage/wal_format.h"
@@ -8,6 +10,33 @@
 namespace warren::storage {
 
 using Kind = WalOperation::Kind;
+
+namespace {
+
+constexpr std::size_t full_payload_bytes = wal::block_size - wal::header_size;
+
+constexpr std::uint32_t crc32c_unmask(std::uint32_t masked) {
+  return std::rotl(masked - crc32c_mask(0), 15);
+}
+
+// A CRC is linear. If two CRCs are extended by the same `full_payload_bytes` bytes, the XOR of the
+// results depends only on the XOR of those CRCs.
+std::uint32_t difference_after_payload(std::uint32_t difference) {
+  static const auto of_bits = [] {
+    const std::string zeros(full_payload_bytes, '\0');
+    const std::uint32_t base = crc32c_extend(0, zeros.data(), zeros.size());
+    std::array<std::uint32_t, 32> results{};
+    for (std::size_t bit = 0; bit < results.size(); ++bit)
+      results[bit] = base ^ crc32c_extend(1u << bit, zeros.data(), zeros.size());
+    return results;
+  }();
+  std::uint32_t result = 0;
+  for (; difference != 0; difference &= difference - 1)
+    result ^= of_bits[static_cast<std::size_t>(std::countr_zero(difference))];
+  return result;
+}
+
+}  // namespace
 
 void WalScanner::append(std::string_view bytes) {
   while (!bytes.empty()) {
@@ -27,7 +56,9 @@ std::size_t WalScanner::read_header(std::string_view bytes) {
   header_ += part;
   if (header_.size() < wal::header_size) return part.size();
   record_left_ = wal::little_endian(header_.data() + 4, 2);
-  if (header_.back() == wal::full || header_.back() == wal::first)
+  record_crc_ = crc32c_unmask(static_cast<std::uint32_t>(wal::little_endian(header_.data(), 4)));
+  record_type_ = header_.back();
+  if (record_type_ == wal::full || record_type_ == wal::first)
     begin(Field::batch_header, wal::batch_header_size);
   header_.clear();
   return part.size();
@@ -98,12 +129,17 @@ std::size_t WalScanner::read_string(std::string_view bytes) {
       begin(Field::ignored);
       return bytes.size();
     }
-    if (value.size >= min_crc_bytes_)
-      value.crc = crc32c_extend(value.crc, bytes.data(), bytes.size());
+    if (value.size >= min_crc_bytes_) value.crc = extend_crc(value.crc, bytes);
   }
   field_left_ -= bytes.size();
   if (field_left_ == 0) end_string();
   return bytes.size();
+}
+
+// The header of a record that fills its block already has a CRC of these bytes.
+std::uint32_t WalScanner::extend_crc(std::uint32_t crc, std::string_view bytes) const {
+  if (bytes.size() != full_payload_bytes) return crc32c_extend(crc, bytes.data(), bytes.size());
+  return record_crc_ ^ difference_after_payload(crc ^ crc32c_extend(0, &record_type_, 1));
 }
 
 void WalScanner::begin(Field field, std::uint64_t size) {

@@ -59,6 +59,7 @@ class WalScanner {
   std::size_t read_header(std::string_view bytes);
   std::size_t read_payload(std::string_view bytes);
   std::size_t read_string(std::string_view bytes);
+  std::uint32_t extend_crc(std::uint32_t crc, std::string_view bytes) const;
   void read_tag(char tag);
   void read_varint(char byte);
   void begin(Field field, std::uint64_t size = 0);
@@ -69,6 +70,8 @@ class WalScanner {
   std::uint64_t offset_ = 0;
   std::string header_;  // of a record, while it is incomplete
   std::size_t record_left_ = 0;
+  std::uint32_t record_crc_ = 0;  // of its type and its payload
+  char record_type_ = 0;
   Field field_ = Field::ignored;
   std::uint64_t field_left_ = 0;  // bytes of a string or of the batch's header
   std::uint64_t varint_ = 0;
