@@ -55,8 +55,8 @@ class SnapshotReader {
   const raft::SnapshotMeta& meta() const;
   // The next parts in order of key, at least one; empty: all read, or error() is set.
   std::vector<SnapshotPart> next_parts(std::size_t max_bytes);
-  // The next stored entries above `after` and up to the snapshot's index; ascending calls, and
-  // no next_parts() after the first.
+  // The next stored entries above `after` and up to the snapshot's index. next_parts() must not be
+  // called afterwards.
   std::vector<raft::Entry> next_entries(raft::Index after, std::size_t max_bytes);
   const std::string& error() const;
   // A counter of how much the logs of these groups have grown by what only snapshots carry.

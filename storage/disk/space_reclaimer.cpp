@@ -29,6 +29,8 @@ constexpr seconds sweep_delay{10};        // after this, a small gain justifies 
 constexpr seconds long_sweep_delay{300};  // the same for an unknown gain on a busy node
 constexpr seconds damage_pause{60};       // pause after a copy could not read its input
 constexpr std::size_t samples = 64;       // entries sampled per group
+constexpr std::size_t first_samples = 8;
+constexpr std::size_t costly_sample_bytes = 32u << 10;
 // The most that an idle node writes between two checks, and how long it must stay below that to
 // count as idle.
 constexpr std::uint64_t quiet_writes = 500;
@@ -80,7 +82,6 @@ std::uint64_t snapshot_number(const Database& database, raft::GroupId group) {
   return record ? record->number : 0;
 }
 
-// REQUIRES: `index` increases from one call to the next.
 std::optional<raft::Entry> entry_at(SnapshotReader& reader, raft::Index index) {
   auto found = reader.next_entries(index.previous(), 1);
   if (found.empty() || found.front().index != index) return std::nullopt;
@@ -91,23 +92,40 @@ std::optional<raft::Entry> entry_at(SnapshotReader& reader, raft::Index index) {
 struct Weight {
   double wanted = 0;  // bytes that are still needed
   double lost = 0;    // bytes that are no longer needed
+  std::size_t costly_samples = 0;
 };
 
-Weight weigh(RecordTrimmer& trimmer, SnapshotReader& reader, raft::Index end) {
+Weight weigh_sample(RecordTrimmer& trimmer, SnapshotReader& reader,
+                    const std::vector<raft::Index>& sample) {
   Weight sum;
   double entries = 0;
-  for (raft::Index index : trimmer.sample(samples, end)) {
+  for (raft::Index index : sample) {
     const auto entry = entry_at(reader, index);
     if (!entry) continue;
     const std::size_t bytes = entry->bytes().size();
     const std::size_t wanted = trimmer.weigh(index, entry->bytes());
     sum.wanted += static_cast<double>(wanted);
     sum.lost += static_cast<double>(bytes - wanted);
+    if (bytes >= costly_sample_bytes) ++sum.costly_samples;
     ++entries;
   }
   if (entries == 0) return {};
   const double all = static_cast<double>(trimmer.size()) / entries;
-  return {sum.wanted * all, sum.lost * all};
+  return {sum.wanted * all, sum.lost * all, sum.costly_samples};
+}
+
+// A few samples are enough if they are large and have lost nothing but headers, as in a stream.
+Weight weigh(RecordTrimmer& trimmer, SnapshotReader& reader, raft::Index end) {
+  const std::vector<raft::Index> sample = trimmer.sample(samples, end);
+  if (sample.size() > first_samples) {
+    std::vector<raft::Index> few(first_samples);
+    for (std::size_t i = 0; i < few.size(); ++i)
+      few[i] = sample[i * (sample.size() - 1) / (few.size() - 1)];
+    const Weight found = weigh_sample(trimmer, reader, few);
+    if (found.costly_samples >= first_samples * 3 / 4 && found.lost * 64 <= found.wanted)
+      return found;
+  }
+  return weigh_sample(trimmer, reader, sample);
 }
 
 std::vector<raft::GroupId> groups_of(Database& database) {

@@ -212,6 +212,48 @@ TEST_F(SpaceReclaimerTest, TrimsWhatLiesBelowTheLogAlone) {
   EXPECT_LT(file_bytes(), 62 * entry_bytes);
 }
 
+// Has 64 entries, of which those below `first_whole` have lost half of their bytes.
+class CountedSamples final : public RecordTrimmer {
+ public:
+  CountedSamples(Index first_whole, int& weighed) : first_whole_(first_whole), weighed_(weighed) {}
+
+  std::size_t size() const override { return 64; }
+  std::vector<Index> sample(std::size_t, Index) const override {
+    std::vector<Index> all(size());
+    for (std::size_t i = 0; i < all.size(); ++i)
+      all[i] = Index(i + 1);
+    return all;
+  }
+  std::size_t weigh(Index index, std::string_view data) override {
+    ++weighed_;
+    return index < first_whole_ ? data.size() / 2 : data.size() - 20;
+  }
+  bool may_be_sparse(Index) const override { return false; }
+  std::optional<std::string> trim(Index, std::string_view) const override { return std::nullopt; }
+
+ private:
+  const Index first_whole_;
+  int& weighed_;
+};
+
+TEST_F(SpaceReclaimerTest, SamplesOnlyAFewLargeEntriesIfTheyHaveLostNothing) {
+  for (std::uint64_t i = 1; i <= 64; ++i)
+    store.write(
+        {raft::GroupWrite{group_one, std::nullopt, {make_entry(1, i, std::string(40'000, 'x'))}}});
+  append(65, 65);
+  snapshot(65);
+  const auto count_samples = [&](Index first_whole) {
+    int weighed = 0;
+    const MakeTrimmer make = [&](raft::GroupId, SnapshotReader&) {
+      return std::make_unique<CountedSamples>(first_whole, weighed);
+    };
+    SpaceReclaimer(*store.database, make, small, std::chrono::hours(1)).look();
+    return weighed;
+  };
+  EXPECT_EQ(count_samples(Index(1)), 8);
+  EXPECT_GE(count_samples(Index(2)), 64);
+}
+
 // Signals when a third of the entries has been copied, and delays the rest until the next scan,
 // which finds that nothing is needed.
 class SettledMeanwhile final : public RecordTrimmer {
