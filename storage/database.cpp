@@ -3,6 +3,7 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
+#include <rocksdb/file_system.h>
 #include <rocksdb/options.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
@@ -273,6 +274,9 @@ class DatabaseOpener {
                 : refuse_damage(dir(), status.ToString());
     }
     database_->db_ = StateCopy::attach(std::unique_ptr<rocksdb::DB>(db), handles[2]);
+    // File system wrappers do not forward this call. Without it, RocksDB reads the disk's block
+    // size from sysfs whenever it opens a file for direct I/O.
+    rocksdb::FileSystem::Default()->RegisterDbPaths({dir()}).PermitUncheckedError();
     database_->default_ = handles[0];
     database_->log_ = handles[1];
     database_->state_ = handles[2];
@@ -403,6 +407,7 @@ Database::~Database() {
     for (auto* family : {default_, log_, state_, identity_})
       db_->DestroyColumnFamilyHandle(family);
     db_.reset();
+    rocksdb::FileSystem::Default()->UnregisterDbPaths({directory_}).PermitUncheckedError();
   }
   if (lock_ != nullptr) env_->UnlockFile(lock_);
 }

@@ -52,4 +52,9 @@ constexpr std::uint64_t advance(std::uint64_t offset, std::uint64_t bytes) {
   return offset + bytes + headers * header_size;
 }
 
+// The file offset at which `bytes` of a batch end, if they start at `offset`. REQUIRES: bytes > 0.
+constexpr std::uint64_t end_of(std::uint64_t offset, std::uint64_t bytes) {
+  return advance(offset, bytes - 1) + 1;
+}
+
 }  // namespace warren::storage::wal

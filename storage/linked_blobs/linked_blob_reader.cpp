@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <utility>
 
-#include "storage/linked_blobs/wal_index.h"
 #include "storage/wal_format.h"
 
 namespace warren::storage {
@@ -14,8 +14,8 @@ using rocksdb::IOStatus;
 
 namespace {
 
-// A search loads its last candidates at once, in about 4 KiB, with those that a value may span.
-constexpr std::uint64_t window_extents = 224, following_extents = 8;
+// A search loads one section of the table, with the further extents that a value may span.
+constexpr std::uint64_t section_extents = 32, following_extents = 4;
 
 IOStatus read_exactly(const FSRandomAccessFile& file, const std::string& path, std::uint64_t offset,
                       std::span<char> out) {
@@ -24,24 +24,6 @@ IOStatus read_exactly(const FSRandomAccessFile& file, const std::string& path, s
     return status;
   return read.size() == out.size() ? IOStatus::OK()
                                    : IOStatus::Corruption(path, "the file is truncated");
-}
-
-// Fills `out` with the bytes of a batch that start at `offset` in a write-ahead log.
-IOStatus read_from_wal(rocksdb::FileSystem& disk, const std::string& path, std::uint64_t offset,
-                       std::span<char> out) {
-  std::unique_ptr<FSRandomAccessFile> file;
-  IOStatus status = disk.NewRandomAccessFile(path, {}, &file, nullptr);
-  // This makes one request to the disk instead of one for each block, and also starts to read the
-  // next entry, which is usually wanted next. The reads below report any error.
-  if (status.ok() && out.size() >= WalIndex::min_value_bytes)
-    file->Prefetch(offset, 2 * out.size(), {}, nullptr).PermitUncheckedError();
-  while (status.ok() && !out.empty()) {
-    const std::size_t bytes = std::min(out.size(), wal::left_in_block(offset));
-    status = read_exactly(*file, path, offset, out.first(bytes));
-    offset = wal::advance(offset, bytes);
-    out = out.subspan(bytes);
-  }
-  return status;
 }
 
 }  // namespace
@@ -59,10 +41,15 @@ IoResult<std::optional<BlobTrailer>> read_trailer(rocksdb::FileSystem& disk,
   return decode_trailer({bytes.data(), bytes.size()}, size);
 }
 
-LinkedBlobReader::LinkedBlobReader(rocksdb::FileSystem& disk, std::string path,
-                                   std::unique_ptr<FSRandomAccessFile> file,
+LinkedBlobReader::LinkedBlobReader(rocksdb::FileSystem& disk, DirectReader& direct,
+                                   std::string path, std::unique_ptr<FSRandomAccessFile> file,
                                    const BlobTrailer& trailer)
-    : disk_(disk), path_(std::move(path)), file_(std::move(file)), trailer_(trailer) {}
+    : disk_(disk),
+      direct_(direct),
+      path_(std::move(path)),
+      file_(std::move(file)),
+      trailer_(trailer),
+      section_starts_((trailer.extents + section_extents - 1) / section_extents) {}
 
 IOStatus LinkedBlobReader::Read(std::uint64_t offset, std::size_t bytes, const rocksdb::IOOptions&,
                                 rocksdb::Slice* result, char* scratch,
@@ -97,12 +84,29 @@ IoResult<BlobExtent> LinkedBlobReader::read_extent(Window& window, std::uint64_t
   return decode_extent(std::string_view(window.bytes).substr((number - window.first) * size, size));
 }
 
-IoResult<std::uint64_t> LinkedBlobReader::find_extent(Window& window, std::uint64_t offset) const {
-  std::uint64_t low = 0, high = trailer_.extents;
+IoResult<std::uint64_t> LinkedBlobReader::find_section(std::uint64_t offset) const {
+  Window window;
+  std::uint64_t low = 0, high = section_starts_.size();
   while (high - low > 1) {
-    if (high - low <= window_extents)
-      if (const auto first = read_extent(window, low, high - low + following_extents); !first)
-        return std::unexpected(first.error());
+    const std::uint64_t middle = low + (high - low) / 2;
+    if (section_starts_[middle] == 0) {
+      const auto extent = read_extent(window, middle * section_extents, 1);
+      if (!extent) return std::unexpected(extent.error());
+      section_starts_[middle] = extent->start;
+    }
+    (section_starts_[middle] <= offset ? low : high) = middle;
+  }
+  return low;
+}
+
+IoResult<std::uint64_t> LinkedBlobReader::find_extent(Window& window, std::uint64_t offset) const {
+  const auto section = find_section(offset);
+  if (!section) return std::unexpected(section.error());
+  std::uint64_t low = *section * section_extents;
+  std::uint64_t high = std::min(low + section_extents, trailer_.extents);
+  if (const auto first = read_extent(window, low, section_extents + following_extents); !first)
+    return std::unexpected(first.error());
+  while (high - low > 1) {
     const std::uint64_t middle = low + (high - low) / 2;
     const auto extent = read_extent(window, middle, 1);
     if (!extent) return std::unexpected(extent.error());
@@ -122,10 +126,32 @@ IoResult<std::size_t> LinkedBlobReader::read_part(Window& window, std::uint64_t 
   const std::uint64_t skipped = offset - extent->start;
   const IOStatus status = extent->link == 0
                               ? read_exactly(*file_, path_, extent->offset + skipped, out)
-                              : read_from_wal(disk_, link_path(path_, extent->link),
-                                              wal::advance(extent->offset, skipped), out);
+                              : read_link(extent->link, out, wal::advance(extent->offset, skipped));
   if (!status.ok()) return std::unexpected(status);
   return out.size();
+}
+
+IOStatus LinkedBlobReader::read_link(std::uint8_t link, std::span<char> out,
+                                     std::uint64_t offset) const {
+  const std::string path = link_path(path_, link);
+  const FileRange value{offset, wal::end_of(offset, out.size())};
+  ReadHistory& history = histories_[link - 1];
+  if (history.should_read_directly(value, std::chrono::steady_clock::now()) &&
+      direct_.try_read(path, offset, out))
+    return IOStatus::OK();
+  std::unique_ptr<FSRandomAccessFile> file;
+  IOStatus status = disk_.NewRandomAccessFile(path, {}, &file, nullptr);
+  // This makes one request to the disk instead of one for each block, and keeps the kernel from
+  // reading ahead into other streams' entries. The reads below report any error.
+  if (const FileRange range = history.range_to_prefetch(value); status.ok() && range.size() > 0)
+    file->Prefetch(range.begin, range.size(), {}, nullptr).PermitUncheckedError();
+  while (status.ok() && !out.empty()) {
+    const std::size_t bytes = std::min(out.size(), wal::left_in_block(offset));
+    status = read_exactly(*file, path, offset, out.first(bytes));
+    offset = wal::advance(offset, bytes);
+    out = out.subspan(bytes);
+  }
+  return status;
 }
 
 }  // namespace warren::storage

@@ -84,7 +84,8 @@ IOStatus LinkingFileSystem::NewRandomAccessFile(
   const std::optional<BlobTrailer>& trailer = *found;
   IOStatus status = target()->NewRandomAccessFile(name, options, result, debug);
   if (status.ok() && trailer)
-    *result = std::make_unique<LinkedBlobReader>(*target(), name, std::move(*result), *trailer);
+    *result =
+        std::make_unique<LinkedBlobReader>(*target(), direct_, name, std::move(*result), *trailer);
   return status;
 }
 

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "storage/linked_blobs/direct_reader.h"
 #include "storage/linked_blobs/wal_index.h"
 
 namespace warren::storage {
@@ -21,7 +22,7 @@ class LinkingFileSystem final : public rocksdb::FileSystemWrapper {
   enum class Writes : std::uint8_t { parsed, unchanged };
 
   LinkingFileSystem(const std::shared_ptr<rocksdb::FileSystem>& disk, Writes writes)
-      : FileSystemWrapper(disk), writes_(writes) {}
+      : FileSystemWrapper(disk), writes_(writes), direct_(*disk) {}
   // NOLINTNEXTLINE(readability-identifier-naming): RocksDB's CheckedCast requires this name.
   static const char* kClassName() { return "LinkingFileSystem"; }
   const char* Name() const override { return kClassName(); }
@@ -45,6 +46,7 @@ class LinkingFileSystem final : public rocksdb::FileSystemWrapper {
  private:
   const Writes writes_;
   WalIndex index_;
+  DirectReader direct_;
 };
 
 }  // namespace warren::storage

@@ -6,6 +6,7 @@
 #include <rocksdb/env.h>
 #include <rocksdb/write_batch.h>
 
+#include <atomic>
 #include <fstream>
 #include <list>
 #include <map>
@@ -30,7 +31,37 @@ using testing::IsEmpty;
 using testing::SizeIs;
 using Contents = std::map<std::string, std::string>;
 
-// Can refuse links, and calls `after_step` after each link and each deletion of a blob's file.
+struct ReadCounts {
+  std::atomic<std::uint64_t> direct_reads = 0, bytes = 0, prefetched_bytes = 0;
+  bool fails_direct_reads = false;
+};
+
+class CountedFile final : public rocksdb::FSRandomAccessFileOwnerWrapper {
+ public:
+  CountedFile(std::unique_ptr<rocksdb::FSRandomAccessFile> file, ReadCounts& counts, bool is_direct)
+      : FSRandomAccessFileOwnerWrapper(std::move(file)), counts_(counts), is_direct_(is_direct) {}
+
+  IOStatus Read(std::uint64_t offset, std::size_t bytes, const IOOptions& options,
+                rocksdb::Slice* result, char* scratch, IODebugContext* debug) const override {
+    if (is_direct_ && counts_.fails_direct_reads) return IOStatus::IOError("Invalid argument");
+    IOStatus status = target()->Read(offset, bytes, options, result, scratch, debug);
+    if (is_direct_ && status.ok()) ++counts_.direct_reads;
+    counts_.bytes += bytes;
+    return status;
+  }
+  IOStatus Prefetch(std::uint64_t offset, std::size_t bytes, const IOOptions& options,
+                    IODebugContext* debug) override {
+    counts_.prefetched_bytes += bytes;
+    return target()->Prefetch(offset, bytes, options, debug);
+  }
+
+ private:
+  ReadCounts& counts_;
+  const bool is_direct_;
+};
+
+// Can refuse links and direct I/O, counts the reads of blobs, and calls `after_step` after each
+// link and each deletion of a blob's file.
 class WatchedDisk : public rocksdb::FileSystemWrapper {
  public:
   using FileSystemWrapper::FileSystemWrapper;
@@ -49,8 +80,21 @@ class WatchedDisk : public rocksdb::FileSystemWrapper {
     if (status.ok() && name.contains(".blob")) after_step();
     return status;
   }
+  IOStatus NewRandomAccessFile(const std::string& name, const rocksdb::FileOptions& options,
+                               std::unique_ptr<rocksdb::FSRandomAccessFile>* result,
+                               IODebugContext* debug) override {
+    const bool is_direct = options.use_direct_reads;
+    if (is_direct && refuses_direct_io) return IOStatus::IOError("Invalid argument");
+    IOStatus status = target()->NewRandomAccessFile(name, options, result, debug);
+    // The test's own file system may have no direct I/O.
+    if (!status.ok()) status = target()->NewRandomAccessFile(name, {}, result, debug);
+    if (status.ok() && name.contains(".blob"))
+      *result = std::make_unique<CountedFile>(std::move(*result), counts, is_direct);
+    return status;
+  }
 
-  bool refuses_links = false;
+  ReadCounts counts;
+  bool refuses_links = false, refuses_direct_io = false;
   std::function<void()> after_step = [] {};
 };
 
@@ -304,6 +348,46 @@ TEST_F(LinkedBlobs, AFileSystemWithoutHardLinksGetsCopies) {
   flush();
   EXPECT_GT(fs::file_size(blobs().at(0)), 4'000'000u);
   expect_intact();
+}
+
+TEST_F(LinkedBlobs, ALargeValueIsOneDirectReadUnlessItIsReadAgain) {
+  make_linked_file();
+  EXPECT_THAT(read_each(), IsEmpty());
+  EXPECT_EQ(disk->counts.direct_reads, 40u);
+  EXPECT_EQ(disk->counts.prefetched_bytes, 0u);
+  EXPECT_LT(disk->counts.bytes, 4'300'000u);
+  EXPECT_THAT(read_each(), IsEmpty());
+  EXPECT_EQ(disk->counts.direct_reads, 40u);
+}
+
+TEST_F(LinkedBlobs, AValueMayExceedTheBufferForDirectReads) {
+  open();
+  put(1, 2, 5'000'000);
+  flush();
+  EXPECT_THAT(read_each(), IsEmpty());
+  EXPECT_EQ(disk->counts.direct_reads, 6u);
+  EXPECT_EQ(disk->counts.prefetched_bytes, 0u);
+}
+
+TEST_F(LinkedBlobs, AFileSystemWithoutDirectIoIsReadThroughThePageCache) {
+  disk->counts.fails_direct_reads = true;
+  make_linked_file();
+  EXPECT_THAT(read_each(), IsEmpty());
+  disk->refuses_direct_io = true;
+  open();
+  EXPECT_THAT(read_each(), IsEmpty());
+  EXPECT_EQ(disk->counts.direct_reads, 0u);
+}
+
+TEST_F(LinkedBlobs, ScatteredSmallValuesCostLittleMoreThanTheirSize) {
+  open();
+  put(1, 500, 8200);
+  flush();
+  ASSERT_THAT(links(), SizeIs(1));
+  for (std::uint64_t index = 1; index <= 500; index += 5)
+    EXPECT_TRUE(read_record(*database, {group_one, raft::Index(index), 0}).entry);
+  EXPECT_LT(disk->counts.bytes, 900'000u);
+  EXPECT_LT(disk->counts.prefetched_bytes, 830'000u);
 }
 
 TEST_F(LinkedBlobs, LinksAreDeletedWithTheirBlobFile) {
