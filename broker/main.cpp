@@ -36,8 +36,8 @@
 extern char** environ;
 
 // What jemalloc reads at its start: few arenas, so that they do not keep each other's peaks, and
-// what is free goes back to the system within three seconds, by a thread of its own. That is long
-// enough for the next memtable to reuse the pages of the last one without page faults.
+// what is free goes back to the system within three seconds, by a thread of its own. A busy node
+// suspends that (runtime::MemoryRetention).
 extern "C" {
 const char* malloc_conf =
     "narenas:4,background_thread:true,max_background_threads:1,dirty_decay_ms:3000,muzzy_decay_ms:"

@@ -8,11 +8,8 @@
 #include <fstream>
 #include <limits>
 
+#include "broker/runtime/limits/allocator.h"
 #include "broker/runtime/limits/memory_limit.h"
-
-// jemalloc's, where the program is linked with it.
-extern "C" int mallctl(const char* name, void* old, std::size_t* old_size, void* value,
-                       std::size_t size) __attribute__((weak));
 
 namespace warren::runtime {
 

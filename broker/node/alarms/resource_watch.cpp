@@ -91,6 +91,7 @@ void ResourceWatch::stop() {
     self->timer_.reset();
     self->tick_timer_.reset();
     self->exchange_.reset();
+    runtime::retain_free_memory(false);
   });
 }
 
@@ -113,6 +114,7 @@ std::uint64_t ResourceWatch::look_at_memory() {
     last_.trim = reactor_.now();
     resident = last_.trimmed_bytes = runtime::resident_octets();
   }
+  last_.resident_bytes = resident;
   // The store gives up memory before clients are blocked. A full disk would block that change.
   const std::uint64_t reduce_above = memory_limit_ / 6 * (backend_.has_reduced_caches() ? 3 : 4);
   if (!disk_.alarmed()) backend_.reduce_caches(resident > reduce_above);
@@ -163,6 +165,11 @@ void ResourceWatch::tick() {
   inspector_.local_node().sample_syncs();
   inspector_.ask_usage();
   exchange_->tick();
+  // Free memory must not be the reason why caches shrink, which begins at two thirds of the limit.
+  const bool is_short =
+      backend_.has_reduced_caches() || last_.resident_bytes > memory_limit_ / 5 * 3;
+  if (retention_.update(reactor_.now(), runtime::disk_traffic_bytes(), is_short))
+    runtime::retain_free_memory(retention_.retains());
 }
 
 void ResourceWatch::on_others(AlarmExchange::Alarms alarms) {

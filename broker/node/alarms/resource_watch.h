@@ -17,6 +17,7 @@
 #include "broker/node/store/disk_backend.h"
 #include "broker/node/store/store_disk.h"
 #include "broker/protocols/http/cluster/node_control.h"
+#include "broker/runtime/limits/memory_retention.h"
 #include "broker/runtime/reactor.h"
 #include "broker/runtime/resources.h"
 #include "broker/runtime/timer.h"
@@ -66,9 +67,11 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   std::shared_ptr<AlarmExchange> exchange_;
   runtime::Watermark memory_{0, 0};
   runtime::Watermark disk_{0, 0};  // measures the space still needed to clear the alarm
+  runtime::MemoryRetention retention_;
   struct {
     BootTime trim{0}, alarm_change{0};
     std::uint64_t trimmed_bytes = 0;  // resident after that trim
+    std::uint64_t resident_bytes = 0;
   } last_;
   bool others_memory_ = false, others_disk_ = false;
   std::string told_;
