@@ -1,20 +1,33 @@
 #include "broker/cluster/lane/lane_reads.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "broker/queue_group/queue_replicas.h"
+#include "broker/queue_group/reads/page_plan.h"
 #include "broker/queue_group/reads/replica_reads.h"
 
 namespace warren::cluster {
 
 using queue_group::ReplicaReads;
 
+namespace {
+
+// Large pages and turns save CPU, but a confirm may have to wait for one. They are used only after
+// this time without a publisher on the node.
+constexpr Milliseconds quiet_after_publish{1000};
+constexpr std::uint32_t page_bytes_beside_publishers = 256u << 10;
+
+}  // namespace
+
 LaneReads::LaneReads(const LaneConfig& config, const Parts& parts, std::function<void()> wake)
     : parts_(parts),
       turn_bytes_(config.turn_bytes),
       setting_(std::make_unique<queue_group::LoadSetting>(parts.store, config.leader.cache_room,
                                                           std::move(wake))),
-      pace_(parts.reactor, config.publishing) {
+      pace_(parts.reactor, config.publishing),
+      publishing_(config.publishing) {
   set_cache_bytes(config.budget.entry_cache_bytes / config.count);
 }
 
@@ -32,11 +45,17 @@ void LaneReads::ask(const queue_group::ReplicaQuery& query, queue_group::Replica
   auto& reads = replicas_[query.group];
   if (!reads)
     reads = std::make_unique<ReplicaReads>(query.group, parts_.groups, *replica, *setting_);
-  reads->ask(query, std::move(asker), parts_.reactor.now());
+  const BootTime now = parts_.reactor.now();
+  queue_group::ReplicaQuery limited = query;
+  // A subscription continues after a page of any size. Other readers have planned theirs.
+  if (query.waits() && now < quiet_from_)
+    limited.read.max_bytes = std::min(query.read.max_bytes, page_bytes_beside_publishers);
+  reads->ask(std::move(limited), std::move(asker), now);
 }
 
 bool LaneReads::serve(BootTime now, bool is_awaited) {
-  std::size_t old_left = pace_.begin_turn(is_awaited);
+  const std::size_t paced = pace_.begin_turn(is_awaited);
+  if (*publishing_ > 0) quiet_from_ = now + quiet_after_publish;
   if (replicas_.empty()) return false;
   std::erase_if(replicas_, [now](const auto& item) {
     ReplicaReads& reads = *item.second;
@@ -46,9 +65,10 @@ bool LaneReads::serve(BootTime now, bool is_awaited) {
   });
   std::size_t left = turn_bytes_;
   bool more = serve_in_turns(&ReplicaReads::serve_recent, last_recent_, now, left);
-  if (old_left == 0) return more;
+  if (paced == 0) return more;
+  std::size_t old_left = now < quiet_from_ ? paced : queue_group::max_page_bytes;
   more |= serve_in_turns(&ReplicaReads::serve_old, last_old_, now, old_left);
-  pace_.end_turn(old_left, setting_->wake);
+  pace_.end_turn(std::min(old_left, paced), setting_->wake);
   return more;
 }
 

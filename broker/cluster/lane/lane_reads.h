@@ -55,6 +55,8 @@ class LaneReads {
   const std::size_t turn_bytes_;
   const std::unique_ptr<queue_group::LoadSetting> setting_;
   OldDataPace pace_;
+  const std::shared_ptr<const AwaitingLanes> publishing_;
+  BootTime quiet_from_{0};  // until then, old data is served in small units
   std::map<GroupId, std::unique_ptr<queue_group::ReplicaReads>> replicas_;
   GroupId last_recent_, last_old_;  // the groups that were served first, for round-robin
   bool is_stopped_ = false;

@@ -22,9 +22,16 @@ constexpr Milliseconds unused_page_lifetime{1000};
 constexpr Milliseconds unused_body_lifetime{5000};
 // A page's batches are converted at once up to this size, and otherwise each in its turn.
 constexpr std::size_t max_converted_ahead_bytes = 1u << 20;
+constexpr std::uint32_t first_page_bytes = 256u << 10;
+// Pages grow to this fraction of what the client has taken, so a stalled client keeps a small one.
+constexpr std::uint64_t page_growth_divisor = 8;
 
 bool is_single_and_small(const service::LogItem& item) {
   return !item.content.is_batch() && item.parts.empty();
+}
+
+bool is_stored_chunk(const service::LogItem& item) {
+  return item.content.is_batch() && format_of(item.content.native) == NativeFormat::stream_entries;
 }
 
 std::vector<ChunkPiece> as_chunk_pieces(std::vector<Bytes> slices) {
@@ -133,6 +140,7 @@ void ChunkReader::on_tick(BootTime now) {
 void ChunkReader::drop_page() {
   next_ = position();
   ++page_number_;
+  unconverted_bytes_ = 0;
   page_.clear();
   taken_ = 0;
   parts_.clear();
@@ -148,8 +156,16 @@ void ChunkReader::back_off(const Error& error) {
   ports_.on_error(error);
 }
 
+// Joined messages grow in conversion, so they stay well below the limit of a frame.
+std::uint32_t ChunkReader::small_page_bytes() const {
+  return ports_.frame_max > 0 ? std::min(first_page_bytes, ports_.frame_max / 4) : first_page_bytes;
+}
+
 // The destructor cancels the read, so it needs no guard.
 void ChunkReader::read(std::uint32_t page_bytes) {
+  const auto grown =
+      std::max<std::uint64_t>(small_page_bytes(), unconverted_bytes_ / page_growth_divisor);
+  if (grown < page_bytes) page_bytes = static_cast<std::uint32_t>(grown);
   read_ = ports_.log.read(
       {.stream = stream_, .from = next_, .max_bytes = page_bytes, .follows_from = follows_from_},
       [this, page_bytes](Result<service::LogPage> page) { on_page(std::move(page), page_bytes); });
@@ -169,6 +185,7 @@ void ChunkReader::on_page(Result<service::LogPage> page, std::uint32_t page_byte
   std::size_t bytes = 0;
   for (const service::LogItem& item : items)
     bytes += item.content.size();
+  unconverted_bytes_ = std::ranges::all_of(items, is_stored_chunk) ? unconverted_bytes_ + bytes : 0;
   std::size_t converted_bytes = 0;
   for (std::size_t at = 0; at < items.size();) {
     if (!items[at].content.is_batch()) {
@@ -280,7 +297,10 @@ std::size_t ChunkReader::add_messages(std::span<service::LogItem> items) {
     return 1;
   }
   std::vector<service::StoredRow> rows;
+  std::uint64_t bytes = 0;
   for (service::LogItem& item : items.first(std::min(items.size(), max_chunk_entries))) {
+    bytes += std::uint64_t{item.row.size} + item.row.properties;
+    if (!rows.empty() && bytes > small_page_bytes()) break;
     if (!rows.empty() && (!is_single_and_small(item) || item.row.offset != rows.back().row.end() ||
                           item.row.timestamp_ms > rows.front().row.timestamp_ms + joined_span_ms ||
                           !filter_.matches_message(item.content.properties)))

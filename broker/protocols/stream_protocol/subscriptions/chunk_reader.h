@@ -52,7 +52,8 @@ class ChunkReader {
     // An error of service::Log; the reader tries again after its next tick. Or 501, a stored batch
     // is damaged.
     std::function<void(const Error&)> on_error;
-    std::string stream_name{};  // the routing key of converted records that name none
+    std::string stream_name{};    // the routing key of converted records that name none
+    std::uint32_t frame_max = 0;  // 0: unlimited
   };
 
   // `filter` must outlive the reader. The first chunk may begin before `from`. `follows_from` is
@@ -61,7 +62,7 @@ class ChunkReader {
               std::optional<Ordinal> follows_from = {});
   ~ChunkReader();
 
-  // Returns the next chunk, or starts to get it. A read asks for about `page_bytes`.
+  // Returns the next chunk, or starts to get it. A read asks for up to `page_bytes`.
   std::optional<Chunk> take(std::uint32_t page_bytes);
   // If true, take() would do nothing.
   bool is_waiting() const;
@@ -83,6 +84,7 @@ class ChunkReader {
 
   template <typename Call>
   auto for_this_page(Call call);
+  std::uint32_t small_page_bytes() const;
   void read(std::uint32_t page_bytes);
   void on_page(Result<service::LogPage> page, std::uint32_t page_bytes);
   void add_batch(service::LogItem& item, Ordinal start, std::size_t& converted_bytes);
@@ -107,6 +109,7 @@ class ChunkReader {
   Ordinal next_;  // where the next read begins
   service::LogReadId read_;
   std::uint64_t page_number_ = 0;
+  std::uint64_t unconverted_bytes_ = 0;  // since the last page that was converted or dropped
   GroupId group_;
   std::uint64_t committed_chunk_id_ = 0;
   std::vector<Prepared> page_;

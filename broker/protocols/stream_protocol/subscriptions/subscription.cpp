@@ -139,7 +139,7 @@ void Subscription::start_reading(Ordinal from) {
       ChunkReader::Ports{context().log(), context().converter(), context().memory_waiters(),
                          shared_.slots, context().memory(), [&budget] { budget.touch(); },
                          [this](const Error& error) { on_read_error(error); },
-                         std::string(stream_name())},
+                         std::string(stream_name()), shared_.connection.frame_max},
       stream_, from, options_.filter, follows_from_);
   respond(Code::ok);
   budget.touch();

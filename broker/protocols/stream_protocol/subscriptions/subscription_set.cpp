@@ -23,7 +23,7 @@ constexpr std::size_t connection_page_bytes = 4u << 20;
 constexpr std::size_t connection_oversized_pages = 4;
 // Beyond this many requests that wait for a leader, the client is not read.
 constexpr std::size_t max_unanswered_requests = 1024;
-constexpr std::size_t smallest_page_bytes = 16u << 10, largest_page_bytes = 256u << 10;
+constexpr std::size_t smallest_page_bytes = 16u << 10, largest_page_bytes = 1u << 20;
 constexpr Milliseconds offset_warning_interval{10'000};
 
 class SubscriptionSet final : public SubscriptionHandler {
@@ -207,12 +207,10 @@ void SubscriptionSet::find_start(QueueId stream, OffsetSpec start, Done<Ordinal>
   find_start_offset(client_.context().log(), stream, start, guard_.guard(std::move(found)));
 }
 
-// Joined messages grow in conversion, so a page stays well below the limit of a frame.
 std::uint32_t SubscriptionSet::page_bytes() const {
   std::size_t bytes = std::clamp(connection_page_bytes / subscriptions_.size(), smallest_page_bytes,
                                  largest_page_bytes);
   if (client_.context().memory()->is_full(service::Pool::output)) bytes = smallest_page_bytes;
-  if (connection_.frame_max > 0) bytes = std::min<std::size_t>(bytes, connection_.frame_max / 4);
   return static_cast<std::uint32_t>(bytes);
 }
 

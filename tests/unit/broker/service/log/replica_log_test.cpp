@@ -414,6 +414,17 @@ TEST_F(OldLogReads, AReplayPausesWhileAPublishOfItsNodeWaits) {
   EXPECT_GE(network.reactor.now() - began, Milliseconds(7));
 }
 
+TEST_F(OldLogReads, ASubscriptionGetsLargePagesOnlyWhileNobodyPublishes) {
+  start();
+  fill(8, 100'000);
+  wait(Milliseconds(1500));
+  EXPECT_EQ(offsets_of(read(follower, {.max_bytes = 1u << 20})), range(0, 8));
+  node(leader).disk.holds_writes = node(other).disk.holds_writes = true;
+  submit(follower, {message("waits")});
+  settle();
+  EXPECT_EQ(offsets_of(read(follower, {.max_bytes = 1u << 20})), range(0, 2));
+}
+
 TEST_F(OldLogReads, AnotherReplicaServesWhatOneCannotRead) {
   start();
   fill(6);

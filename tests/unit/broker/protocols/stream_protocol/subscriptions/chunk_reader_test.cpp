@@ -233,6 +233,24 @@ TEST_F(ChunkReading, AFilterSelectsChunksAndThePositionPassesTheOthers) {
   EXPECT_EQ(read_all(), (Spans{{0, 1}, {1, 1}, {2, 1}}));
 }
 
+TEST_F(ChunkReading, PagesOfStoredChunksGrowButJoinedMessagesStaySmall) {
+  for (int i = 0; i < 100; ++i)
+    append_batch(20);
+  const std::string body(50'000, 'x');
+  for (int i = 0; i < 40; ++i)
+    log.append(stream, {.properties = std::string_view("\0\0", 2), .body = body}, 77, 1);
+  open();
+  next();
+  EXPECT_LT(memory->used(service::Pool::output), 300'000u);
+  bool has_grown = false;
+  while (const auto chunk = next()) {
+    has_grown = has_grown || memory->used(service::Pool::output) > 900'000;
+    EXPECT_LT(chunk->header.data_bytes, 256u << 10);
+  }
+  EXPECT_TRUE(has_grown);
+  EXPECT_EQ(reader->position(), Ordinal(2040));
+}
+
 TEST_F(ChunkReading, AnUnusedPageIsReleasedAndReadAgain) {
   for (int i = 0; i < 3; ++i)
     append_batch(4);
