@@ -17,7 +17,7 @@ namespace {
 // This is more than the store's scrub reads.
 constexpr std::uint64_t busy_bytes_per_ms = 14u << 10;
 // A node that stays busy must not keep an old peak. The pause exceeds the allocator's decay time.
-constexpr Milliseconds longest_retention{30'000}, retention_pause{3500};
+constexpr Milliseconds longest_retention{30'000}, retention_pause{4500};
 
 template <typename Value>
 Value allocator_option(const char* name) {
@@ -42,7 +42,10 @@ void retain_free_memory(bool retains) {
   const auto arenas = allocator_option<unsigned>("opt.narenas");
   for (unsigned arena = 0; arena < arenas; ++arena) {
     const std::string name = fmt::format("arena.{}.dirty_decay_ms", arena);
-    mallctl(name.c_str(), nullptr, nullptr, &decay_ms, sizeof decay_ms);
+    if (allocator_option<ssize_t>(name.c_str()) == decay_ms)
+      mallctl(fmt::format("arena.{}.decay", arena).c_str(), nullptr, nullptr, nullptr, 0);
+    else
+      mallctl(name.c_str(), nullptr, nullptr, &decay_ms, sizeof decay_ms);
   }
 }
 
@@ -51,9 +54,9 @@ bool MemoryRetention::update(BootTime now, std::uint64_t traffic_bytes, bool is_
       static_cast<std::uint64_t>((now - std::exchange(updated_at_, now)) / Milliseconds(1));
   const bool is_busy =
       traffic_bytes - std::exchange(traffic_bytes_, traffic_bytes) > elapsed_ms * busy_bytes_per_ms;
-  const bool is_allowed =
-      retains_ ? now < changed_at_ + longest_retention : now >= changed_at_ + retention_pause;
-  if (retains_ == (is_busy && is_allowed && !is_memory_short)) return false;
+  const bool is_pausing = !retains_ && now < changed_at_ + retention_pause;
+  const bool is_allowed = retains_ ? now < changed_at_ + longest_retention : !is_pausing;
+  if (retains_ == (is_busy && is_allowed && !is_memory_short)) return is_pausing;
   retains_ = !retains_;
   changed_at_ = now;
   return true;

@@ -11,12 +11,13 @@ namespace warren::runtime {
 
 // The bytes that this process has read from disks and written to them.
 std::uint64_t disk_traffic_bytes();
-// With false, the allocator's own thread returns free memory to the system within seconds.
+// With false, the allocator's own thread returns free memory to the system within seconds. It may
+// be asleep, and only a repeated call wakes it.
 void retain_free_memory(bool retains);
 
 class MemoryRetention {
  public:
-  // Call it about once a second. Returns true if retains() has changed.
+  // Call it about once a second. Returns true if retains() must be passed to retain_free_memory().
   bool update(BootTime now, std::uint64_t traffic_bytes, bool is_memory_short);
   bool retains() const { return retains_; }
 

@@ -13,14 +13,15 @@ class RetainedMemory : public testing::Test {
     now += Milliseconds(1000);
     traffic += mib << 20;
     const bool before = retention.retains();
-    const bool has_changed = retention.update(now, traffic, is_memory_short);
-    EXPECT_EQ(has_changed, before != retention.retains());
+    is_applied = retention.update(now, traffic, is_memory_short);
+    EXPECT_TRUE(is_applied || before == retention.retains());
     return retention.retains();
   }
 
   MemoryRetention retention;
   BootTime now = Milliseconds(60'000);
   std::uint64_t traffic = 0;
+  bool is_applied = false;
 };
 
 TEST_F(RetainedMemory, IsKeptOnlyWhileTheDiskIsBusy) {
@@ -28,6 +29,10 @@ TEST_F(RetainedMemory, IsKeptOnlyWhileTheDiskIsBusy) {
   EXPECT_TRUE(after_a_second_with(50));
   EXPECT_TRUE(after_a_second_with(50));
   EXPECT_FALSE(after_a_second_with(8));
+  for (int second = 1; second < 10; ++second) {
+    EXPECT_FALSE(after_a_second_with(0));
+    EXPECT_EQ(is_applied, second < 5) << "the allocator's thread is woken only at first";
+  }
 }
 
 TEST_F(RetainedMemory, IsReturnedWhenMemoryIsShort) {
@@ -39,7 +44,7 @@ TEST_F(RetainedMemory, IsReturnedWhenMemoryIsShort) {
 TEST_F(RetainedMemory, IsReturnedFromTimeToTimeUnderConstantLoad) {
   after_a_second_with(0);
   for (int second = 0; second < 100; ++second)
-    EXPECT_EQ(after_a_second_with(50), second % 34 < 30) << second;
+    EXPECT_EQ(after_a_second_with(50), second % 35 < 30) << second;
 }
 
 }  // namespace
