@@ -48,6 +48,9 @@ struct Settings : protocols::ConnectionSettings, config::KafkaSettings {
   // The memory that they take, without the small ones. All connections update it.
   std::shared_ptr<std::atomic<std::size_t>> produce_bytes =
       std::make_shared<std::atomic<std::size_t>>(0);
+  // The memory of the node's fetch sessions. All connections update it.
+  std::shared_ptr<std::atomic<std::size_t>> fetch_session_bytes =
+      std::make_shared<std::atomic<std::size_t>>(0);
 };
 
 }  // namespace warren::kafka

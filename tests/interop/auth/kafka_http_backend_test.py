@@ -1,8 +1,9 @@
 """Kafka's clients, with the HTTP back end as their authorizer."""
 
 from http_backend_test import PASSWORD, PORT, answer, service, urls
-from kafka_client import METADATA, KafkaClient
+from kafka_client import FETCH, METADATA, KafkaClient, one_partition
 from logins import running
+from warren_cluster import wait_until
 
 ADDRESS = "127.0.0.1", PORT + 5000
 NOT_ENOUGH_REPLICAS, TOPIC_DENIED = 19, 29
@@ -36,3 +37,24 @@ def test_it_decides_about_each_stream_and_group_and_its_outage_is_no_denial() ->
         assert [anna.offer(topic, 0, [b"value"])[0] for topic in ("secret", "secret.no", "broken")
                 ] == [TOPIC_DENIED, TOPIC_DENIED, NOT_ENOUGH_REPLICAS]
         assert anna.produce("open", 1, [b"value"]) == 3
+
+
+def test_a_repeated_fetch_ends_with_its_permission() -> None:
+    denied: set[str] = set()
+
+    def decide(path: str, fields: dict[str, str]) -> tuple[int, str]:
+        return (200, "deny") if fields.get("name") in denied else answer(path, fields)
+
+    settings = {**urls(), "auth_backends.1": "http", "kafka.enabled": "true",
+                "kafka.listeners.tcp.default": f"{ADDRESS[0]}:{ADDRESS[1]}",
+                "warren.permission_cache.ttl_ms": 1000}
+    with (service(decide=decide), running(settings),
+          KafkaClient(ADDRESS).log_in("anna", PASSWORD) as anna):
+        def error() -> int:
+            response = anna.call(FETCH, 4, wait_ms=1, topics=one_partition("t", 0))
+            return response.topics[0].partitions[0].error
+
+        anna.create_topic("t")
+        wait_until(lambda: error() == 0)
+        denied.add("t-0")
+        wait_until(lambda: error() == TOPIC_DENIED)

@@ -1,4 +1,4 @@
-"""Java's Kafka client: its default, idempotent producer, and a consumer group."""
+"""Java's Kafka client: its default, idempotent producer, a consumer group and fetch sessions."""
 
 import subprocess
 
@@ -10,11 +10,22 @@ from kafka_jvm import CLIENT, java_command
 COUNT = 20
 
 
-def test_a_group_reads_each_record_once_and_resumes_at_its_commit(cluster, create_topic, tmp_path):
+@pytest.fixture(autouse=True)
+def _java():
     try:
         packages.need({"javac": "default-jdk-headless", "mvn": "maven"})
     except packages.Unavailable as why:
         pytest.skip(str(why))
+
+
+def test_a_consumer_gets_small_responses_beside_idle_partitions(cluster, create_topic, tmp_path):
+    smallest = subprocess.check_output(
+        [*java_command("FollowPartitions", CLIENT, tmp_path), cluster.bootstrap_servers(),
+         create_topic(300), str(COUNT)], text=True, timeout=3 * timing.HANG_S)
+    assert 0 < float(smallest) < 500
+
+
+def test_a_group_reads_each_record_once_and_resumes_at_its_commit(cluster, create_topic, tmp_path):
     printed = subprocess.check_output(
         [*java_command("ProduceAndConsume", CLIENT, tmp_path), cluster.bootstrap_servers(),
          create_topic(2), str(COUNT)], text=True, timeout=3 * timing.HANG_S)

@@ -1,8 +1,9 @@
-// Fetch. Sessions are declined, and leader epochs are not compared: every node returns the same
-// committed records. Without transactions, both isolation levels read up to the end.
+// Fetch. Leader epochs are not compared: every node returns the same committed records. Without
+// transactions, both isolation levels read up to the end.
+#include <cstddef>
 #include <memory>
-#include <utility>
 
+#include "broker/protocols/kafka/handlers/fetch/fetch_sessions.h"
 #include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
 #include "broker/protocols/kafka/handlers/fetch/pending_fetch.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
@@ -11,17 +12,23 @@ namespace warren::kafka {
 
 namespace {
 
-// Owns a connection's current Fetch.
+// Owns a connection's sessions and its current Fetch.
 class Fetcher final : public ConnectionPart {
  public:
   explicit Fetcher(ConnectionContext& context)
-      : history_{{context.node(), context.vhost(), context.client.login().protocol()}} {}
+      : history_{{context.node(), context.vhost(), context.client.login().protocol()}},
+        sessions_(context) {}
 
-  void start(const Call<FetchRequest>& call, PartitionStates states, CatalogIndex checked_at) {
+  void start(const Call<FetchRequest>& call) {
     pending_.reset();
-    pending_ = std::make_unique<PendingFetch>(call, std::move(states), checked_at, history_);
+    const FetchSessions::Found found = sessions_.open(call.request());
+    if (!found) return call.answer({.error = found.error()});
+    (*found)->prepare(call.guard([this, call, session = *found] {
+      pending_ = std::make_unique<PendingFetch>(call, session, history_);
+    }));
   }
-  void on_tick(BootTime) override {
+  void on_tick(BootTime now) override {
+    sessions_.on_tick(now);
     if (pending_) pending_->on_tick();
     go_on();
   }
@@ -32,24 +39,21 @@ class Fetcher final : public ConnectionPart {
 
  private:
   FetchHistory history_;
+  FetchSessions sessions_;
   std::unique_ptr<PendingFetch> pending_;
 };
 
 }  // namespace
 
 void handle(const Call<FetchRequest>& call) {
-  const FetchRequest& request = call.request();
-  if (request.session_epoch != 0 && request.session_epoch != -1)
-    return call.answer({.error = ErrorCode::fetch_session_id_not_found});
   ConnectionContext& context = call.context();
-  auto found = find_partitions(context, call.request().topics);
-  if (!found) return;
+  std::size_t count = 0;
+  for (const FetchRequest::Topic& topic : call.request().topics)
+    count += topic.partitions.size();
+  if (!admits_partitions(context, count)) return;
   // Parts are destroyed in reverse order, and a Fetch uses this one.
   context.part<LateGroups>();
-  const auto start = [call, checked_at = context.catalog().index()](PartitionStates states) {
-    call.context().part<Fetcher>().start(call, std::move(states), checked_at);
-  };
-  check_readable(context, *std::move(found), call.guard(start));
+  context.part<Fetcher>().start(call);
 }
 
 }  // namespace warren::kafka

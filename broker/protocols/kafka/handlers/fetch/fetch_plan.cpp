@@ -63,7 +63,7 @@ std::vector<FetchShare> plan_fetch(std::span<const PartitionState> states,
   std::vector<FetchShare> shares;
   std::size_t left = budget_bytes;
   for (std::size_t step = 0; step < states.size() && shares.size() < max_fetch_shares; ++step) {
-    const std::size_t index = (start + step) % states.size();
+    const std::size_t index = wrap_around(start + step, states.size());
     if (!has_backlog(states[index])) continue;
     const queue_group::LogExtent& extent = *states[index].extent;
     const bool is_measured = extent.backlog != Backlog::unmeasured;

@@ -19,7 +19,14 @@ inline constexpr Milliseconds busy_fetch_patience{200}, idle_fetch_patience{2000
 struct FetchPosition {
   Ordinal offset;
   std::uint32_t max_bytes = 0;
+
+  bool operator==(const FetchPosition&) const = default;
 };
+
+// `index % count` without a division. REQUIRES: `index` is below twice the count.
+inline std::size_t wrap_around(std::size_t index, std::size_t count) {
+  return index < count ? index : index - count;
+}
 
 // REQUIRES: `extent` is from a survey that began at `offset`.
 ErrorCode fetch_error(Ordinal offset, const queue_group::LogExtent& extent);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
 #include "broker/runtime/log.h"
 
 namespace warren::kafka {
@@ -24,35 +23,35 @@ std::uint32_t byte_limit(std::int32_t requested) {
 
 }  // namespace
 
-PendingFetch::PendingFetch(Call<FetchRequest> call, PartitionStates states, CatalogIndex checked_at,
+PendingFetch::PendingFetch(Call<FetchRequest> call, std::shared_ptr<FetchSession> session,
                            FetchHistory& history)
     : call_(std::move(call)),
       context_(call_.context()),
       history_(history),
-      states_(std::move(states)),
-      checked_at_(checked_at),
+      session_(std::move(session)),
+      states_(session_->states()),
+      positions_(session_->set().positions()),
       began_(context_.node().reactor().now()),
       memory_(context_.node().memory(), service::Pool::output),
+      wait_(session_->wait()),
       ports_(make_ports()),
       timer_(context_.node().reactor()) {
   const FetchRequest& request = call_.request();
-  positions_.reserve(states_.size());
-  for (const FetchRequest::Topic& topic : request.topics)
-    for (const FetchRequest::Partition& asked : topic.partitions) {
-      PartitionState& state = states_[positions_.size()];
-      if (asked.offset < 0 && !state.has_failed()) state.error = ErrorCode::offset_out_of_range;
-      if (state.stream && state.stream == history_.first_unserved) start_ = positions_.size();
-      positions_.push_back(
-          {Ordinal(static_cast<std::uint64_t>(asked.offset)), byte_limit(asked.max_bytes)});
-    }
-  memory_.set(states_.size() * (sizeof(PartitionState) + sizeof(FetchPosition)));
+  if (!is_incremental(request)) start_ = session_->set().first_slot(request);
+  if (const QueueId stream = first_unserved()) {
+    const auto found = std::ranges::find(states_, stream, &PartitionState::stream);
+    if (found != states_.end()) start_ = static_cast<std::size_t>(found - states_.begin());
+  }
+  if (!session_->is_kept) memory_.set(session_->set().memory_bytes());
   const auto max_bytes =
       std::min<std::uint32_t>(byte_limit(request.max_bytes), largest_fetch_bytes);
   const std::uint32_t min_bytes = std::min(byte_limit(request.min_bytes), std::max(max_bytes, 1u));
   const Milliseconds max_wait(states_.empty() ? 0 : std::max(request.max_wait_ms, 0));
-  wait_.emplace(context_.node().reactor(), context_.node().log(), context_.part<LateGroups>(),
-                states_, FetchWait::Terms{positions_, start_, min_bytes, max_bytes, max_wait},
-                [this] { begin_reading(); });
+  wait_.begin({start_, min_bytes, max_bytes, max_wait}, [this] { begin_reading(); });
+}
+
+PendingFetch::~PendingFetch() {
+  if (wait_.is_waiting()) wait_.cancel();
 }
 
 PartitionReader::Ports PendingFetch::make_ports() {
@@ -73,20 +72,16 @@ PartitionReader::Ports PendingFetch::make_ports() {
       }};
 }
 
-// Returns true if the catalog has changed.
-bool PendingFetch::follow_catalog() {
-  const CatalogIndex index = context_.catalog().index();
-  if (std::exchange(checked_at_, index) == index) return false;
-  recheck_partitions(context_, states_);
-  return true;
+QueueId& PendingFetch::first_unserved() const {
+  return session_->id != 0 ? session_->first_unserved : history_.first_unserved;
 }
 
 // The client chooses how long it waits, so a large request gives way when others need its memory.
 void PendingFetch::on_tick() {
-  if (!is_answered() && follow_catalog()) wait_->on_states_changed();
+  if (!is_answered() && session_->follow_catalog()) wait_.on_states_changed();
   if (!is_answered() && call_.memory_bytes() >= service::uncharged_bytes &&
       memory_.budget().room_alone(service::Pool::requests) == 0)
-    wait_->stop_waiting();
+    wait_.stop_waiting();
 }
 
 std::size_t PendingFetch::budget_bytes() const {
@@ -98,7 +93,7 @@ std::size_t PendingFetch::budget_bytes() const {
 // An exhausted pool closes the clients that do not read, so waiting for it is not in vain.
 void PendingFetch::begin_reading() {
   if (is_answered()) return;
-  follow_catalog();
+  session_->follow_catalog();
   shares_ = plan_fetch(states_, positions_, start_, budget_bytes());
   std::size_t bytes = 0;
   for (const FetchShare& share : shares_)
@@ -152,34 +147,68 @@ void PendingFetch::on_reading_late() {
 
 void PendingFetch::respond() {
   timer_.cancel();
-  follow_catalog();
-  FetchResponse response;
-  std::vector<FetchResponse::Partition*> answers;
-  answers.reserve(states_.size());
+  session_->follow_catalog();
+  Served served;
+  std::size_t left = byte_limit(call_.request().max_bytes);
+  for (std::size_t share = 0; share < readers_.size(); ++share) {
+    const std::size_t slot = shares_[share].partition;
+    take_outcome(share, served.emplace(slot, describe(slot)).first->second, left);
+  }
+  note_unserved(served);
+  FetchResponse response{.session_id = session_->id};
+  if (is_incremental(call_.request()))
+    report_changes(served, response);
+  else
+    report_all(served, response);
+  call_.answer(response);
+}
+
+// The partition's answer without stored records.
+FetchResponse::Partition PendingFetch::describe(std::size_t slot) const {
+  const PartitionState& state = states_[slot];
+  FetchResponse::Partition out;
+  out.index = session_->set().members()[slot].index;
+  out.error = state.has_failed() || state.extent ? state.error : partition_unavailable;
+  if (state.extent && (!state.has_failed() || state.error == ErrorCode::offset_out_of_range)) {
+    out.high_watermark = static_cast<std::int64_t>(state.extent->end.value);
+    out.last_stable_offset = out.high_watermark;
+    out.log_start_offset = static_cast<std::int64_t>(state.extent->first.value);
+  }
+  if (has_final_gap(state, positions_[slot].offset))
+    out.records.append(std::string_view(gap_batch(state.extent->end)));
+  return out;
+}
+
+FetchResponse::Partition PendingFetch::report(std::size_t slot, Served& served) {
+  const auto found = served.find(slot);
+  FetchResponse::Partition out = found == served.end() ? describe(slot) : std::move(found->second);
+  session_->note_report(slot, out);
+  return out;
+}
+
+void PendingFetch::report_all(Served& served, FetchResponse& response) {
+  std::size_t next = session_->set().first_slot(call_.request());
   response.topics.reserve(call_.request().topics.size());
   for (const FetchRequest::Topic& topic : call_.request().topics) {
     auto& partitions = response.topics.emplace_back(topic.name).partitions;
     partitions.reserve(topic.partitions.size());
-    for (const FetchRequest::Partition& asked : topic.partitions) {
-      const PartitionState& state = states_[answers.size()];
-      FetchResponse::Partition& out = partitions.emplace_back();
-      out.index = asked.index;
-      out.error = state.has_failed() || state.extent ? state.error : partition_unavailable;
-      if (state.extent && (!state.has_failed() || state.error == ErrorCode::offset_out_of_range)) {
-        out.high_watermark = static_cast<std::int64_t>(state.extent->end.value);
-        out.last_stable_offset = out.high_watermark;
-        out.log_start_offset = static_cast<std::int64_t>(state.extent->first.value);
-      }
-      if (has_final_gap(state, positions_[answers.size()].offset))
-        out.records.append(std::string_view(gap_batch(state.extent->end)));
-      answers.push_back(&out);
-    }
+    while (partitions.size() < topic.partitions.size())
+      partitions.push_back(report(wrap_around(next++, states_.size()), served));
   }
-  std::size_t left = byte_limit(call_.request().max_bytes);
-  for (std::size_t share = 0; share < readers_.size(); ++share)
-    take_outcome(share, *answers[shares_[share].partition], left);
-  note_unserved(answers);
-  call_.answer(response);
+}
+
+void PendingFetch::report_changes(Served& served, FetchResponse& response) {
+  const FetchSet& set = session_->set();
+  for (std::size_t slot = 0; slot < states_.size(); ++slot) {
+    const bool is_reported = set.is_reported(slot, states_[slot]);
+    if (is_reported && positions_[slot].offset == set.members()[slot].end) continue;
+    FetchResponse::Partition out = report(slot, served);
+    if (is_reported && out.error == ErrorCode::none && out.records.empty()) continue;
+    const std::string_view topic = *set.members()[slot].topic;
+    if (response.topics.empty() || response.topics.back().name != topic)
+      response.topics.emplace_back(topic);
+    response.topics.back().partitions.push_back(std::move(out));
+  }
 }
 
 // Conversion may have made the batches larger than the plan has assumed.
@@ -208,14 +237,20 @@ void PendingFetch::take_outcome(std::size_t share, FetchResponse::Partition& out
 }
 
 // The partition that came first has had its chance, even if it has used it in vain.
-void PendingFetch::note_unserved(const std::vector<FetchResponse::Partition*>& answers) {
+// In a session, the client cannot change the order, so the last and smallest share also gets a
+// turn.
+void PendingFetch::note_unserved(const Served& served) {
   if (shares_.empty()) return;
-  history_.first_unserved = {};
-  for (std::size_t step = 1; step < states_.size() && !history_.first_unserved; ++step) {
-    const std::size_t index = (shares_.front().partition + step) % states_.size();
-    if (has_backlog(states_[index]) && answers[index]->records.empty())
-      history_.first_unserved = states_[index].stream;
+  QueueId& next = first_unserved();
+  next = {};
+  for (std::size_t step = 1; step < states_.size() && !next; ++step) {
+    const std::size_t index = wrap_around(shares_.front().partition + step, states_.size());
+    if (has_backlog(states_[index]) &&
+        (!served.contains(index) || served.at(index).records.empty()))
+      next = states_[index].stream;
   }
+  if (!next && session_->id != 0 && shares_.size() > 1)
+    next = states_[shares_.back().partition].stream;
 }
 
 }  // namespace warren::kafka

@@ -8,13 +8,14 @@
 #include <cstdint>
 #include <deque>
 #include <list>
+#include <map>
 #include <memory>
-#include <optional>
+#include <span>
 #include <vector>
 
 #include "broker/protocols/kafka/call.h"
 #include "broker/protocols/kafka/codec/messages/fetch.h"
-#include "broker/protocols/kafka/handlers/fetch/fetch_wait.h"
+#include "broker/protocols/kafka/handlers/fetch/fetch_session.h"
 #include "broker/protocols/kafka/handlers/fetch/partition_reader.h"
 #include "broker/service/log/large_rows/row_hold.h"
 #include "broker/service/stats/channel_stats.h"
@@ -37,9 +38,10 @@ struct FetchHistory {
 
 class PendingFetch {
  public:
-  // `history` must outlive it. `checked_at` is the catalog in which the states were found.
-  PendingFetch(Call<FetchRequest> call, PartitionStates states, CatalogIndex checked_at,
+  // `history` must outlive it. REQUIRES: the session is prepared.
+  PendingFetch(Call<FetchRequest> call, std::shared_ptr<FetchSession> session,
                FetchHistory& history);
+  ~PendingFetch();
   PendingFetch(const PendingFetch&) = delete;
   PendingFetch& operator=(const PendingFetch&) = delete;
 
@@ -47,27 +49,33 @@ class PendingFetch {
   void on_tick();
 
  private:
+  using Served = std::map<std::size_t, FetchResponse::Partition>;  // by slot
+
   PartitionReader::Ports make_ports();
   std::size_t budget_bytes() const;
-  bool follow_catalog();
+  QueueId& first_unserved() const;
   void begin_reading();
   void start_readers();
   void on_reader_done();
   void on_reading_late();
   void respond();
   void take_outcome(std::size_t share, FetchResponse::Partition& out, std::size_t& left);
-  void note_unserved(const std::vector<FetchResponse::Partition*>& answers);
+  FetchResponse::Partition describe(std::size_t slot) const;
+  FetchResponse::Partition report(std::size_t slot, Served& served);
+  void report_all(Served& served, FetchResponse& response);
+  void report_changes(Served& served, FetchResponse& response);
+  void note_unserved(const Served& served);
 
   const Call<FetchRequest> call_;
   ConnectionContext& context_;
   FetchHistory& history_;
-  PartitionStates states_;
-  std::vector<FetchPosition> positions_;
+  const std::shared_ptr<FetchSession> session_;
+  const PartitionStates& states_;
+  const std::span<const FetchPosition> positions_;
   std::size_t start_ = 0;
-  CatalogIndex checked_at_;
   const BootTime began_;
   service::Charge memory_;
-  std::optional<FetchWait> wait_;
+  FetchWait& wait_;
   std::vector<FetchShare> shares_;
   const PartitionReader::Ports ports_;
   std::deque<PartitionReader> readers_;  // of the first shares

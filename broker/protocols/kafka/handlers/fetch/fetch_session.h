@@ -1,0 +1,53 @@
+// FetchSession: a consumer's partitions, with their streams and surveys. Every Fetch has one, and
+// FetchSessions decides whether it lasts until the next. Lives on its connection's reactor.
+// docs/internals/decisions/0048-reading-from-any-replica.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "broker/protocols/kafka/connection_context.h"
+#include "broker/protocols/kafka/handlers/fetch/fetch_set.h"
+#include "broker/protocols/kafka/handlers/fetch/fetch_wait.h"
+
+namespace warren::kafka {
+
+class FetchSession {
+ public:
+  FetchSession(ConnectionContext& context, const FetchRequest& full)
+      : context_(context), set_(full) {}
+
+  // As FetchSet::update().
+  void update(const FetchRequest& request);
+  // Finds the streams and checks the permissions, unless neither can have changed. `then` runs as
+  // for check_permissions(), and must keep the session alive.
+  void prepare(const std::function<void()>& then);
+  // Applies a newer catalog to the current request. Returns true if there is one.
+  bool follow_catalog();
+  // Call it for each partition of a response.
+  void note_report(std::size_t slot, const FetchResponse::Partition& report);
+
+  const FetchSet& set() const { return set_; }
+  // REQUIRES, for both: prepare() has completed since the last update().
+  const PartitionStates& states() const { return states_; }
+  FetchWait& wait();
+
+  std::int32_t id = 0;     // 0 if the client does not know of the session
+  bool is_kept = false;    // and charged, by FetchSessions
+  QueueId first_unserved;  // replaces that of FetchHistory if there is an id
+
+ private:
+  PartitionStates find_streams() const;
+  void adopt(PartitionStates states);
+
+  ConnectionContext& context_;
+  FetchSet set_;
+  PartitionStates states_;
+  CatalogIndex found_at_, checked_at_;
+  bool is_intact_ = false;  // the states belong to the set, and none has an error
+  std::optional<FetchWait> wait_;
+};
+
+}  // namespace warren::kafka
