@@ -19,7 +19,7 @@ import rabbitmq42
 from certificates import Authority
 from cloud import CLUSTER_OFFSET
 from kafka_cluster import KafkaCluster
-from warren_cluster import BUILD, Cluster, wait_until
+from warren_cluster import BUILD, CTL, Cluster, wait_until
 
 MOSQUITTO = shutil.which("mosquitto") or shutil.which("/usr/sbin/mosquitto")
 
@@ -43,10 +43,17 @@ def uris(ports: list[int], cacertfile: pathlib.Path | None = None) -> list[str]:
 def warren(build: pathlib.Path, port: int, tls: bool = False,
            environment: dict[str, str] | None = None, plugins: bool = False,
            reactors: int = 0) -> Iterator[Nodes]:
+    """`build` is a build directory, or a server program."""
     kind = KafkaCluster if plugins else Cluster
     cluster = kind(base_port=port, programs=build.resolve(),
-                   settings=[f"warren.reactors={reactors}"])
+                   settings=[f"warren.reactors={reactors}",
+                             *(["kafka.advertised_host=127.0.0.1"] if plugins else [])])
     try:
+        if build.is_file():
+            cluster.programs = cluster.data / "programs"
+            cluster.programs.mkdir()
+            (cluster.programs / "warren-server").symlink_to(build.resolve())
+            (cluster.programs / "warrenctl").symlink_to(CTL.resolve())
         with mock.patch.dict(os.environ, environment or {}):
             cluster.quickstart("start", *(["--tls"] if tls else []))
         cluster.wait_for_leaders(1)

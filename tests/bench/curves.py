@@ -14,7 +14,7 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import import_paths
 import many_queues
@@ -71,15 +71,25 @@ def queues() -> Iterator[Row]:
             yield {"Queues": count} | cost(cluster)
 
 
-def connections() -> Iterator[Row]:
+def busy_connections(window_of: Callable[[int], int]) -> Iterator[Row]:
     """All are busy: each publisher has a queue and a consumer of its own."""
     with started() as cluster:
         for pairs in (1, 5, 50, 500, 5000):
             many_queues.declare(cluster.parameters(1), (f"c{pairs}-{n}" for n in range(pairs)))
-            window = max(1, 1000 // pairs)
-            yield {"Connections": 2 * pairs} | cost(
+            window = window_of(pairs)
+            yield {"Connections": 2 * pairs, "Window": window} | cost(
                 cluster, queue=f"c{pairs}", queues=pairs, producers=pairs, consumers=pairs,
                 confirm=window, ack_every=min(50, window), keep=True)
+
+
+def connections() -> Iterator[Row]:
+    """The publishers share 1,000 unconfirmed messages, so their windows shrink."""
+    return busy_connections(lambda pairs: max(1, 1000 // pairs))
+
+
+def connections20() -> Iterator[Row]:
+    """Each publisher has 20 unconfirmed messages."""
+    return busy_connections(lambda _: 20)
 
 
 def seconds_until_served(cluster: Cluster, queue: str) -> float:
@@ -117,7 +127,8 @@ def nodes() -> Iterator[Row]:
             yield {"Nodes": count} | cost(cluster)
 
 
-CURVES = {curve.__name__: curve for curve in (size, queues, connections, backlog, nodes)}
+CURVES = {curve.__name__: curve
+          for curve in (size, queues, connections, connections20, backlog, nodes)}
 
 
 def main() -> None:

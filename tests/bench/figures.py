@@ -9,7 +9,8 @@ from cloud import ADDED_ROUND_TRIP_MS, ADDED_SYNC_MS, Delays
 CLOUD_FACTOR = 1.3  # a confirm may take this many times one sync plus one round trip
 COLUMNS = {"rate": "Per second", "cpu_us": "CPU per message, µs",
            "p50_ms": "Latency p50, ms", "p99_ms": "Latency p99, ms",
-           "confirm_p50_ms": "Confirm p50, ms", "confirm_p99_ms": "Confirm p99, ms"}
+           "confirm_p50_ms": "Confirm p50, ms", "confirm_p99_ms": "Confirm p99, ms",
+           "read_bytes": "Bytes read from files per message"}
 TARGET_NAMES = {"rate": "rate", "cpu_us": "CPU", "p50_ms": "p50", "p99_ms": "p99"}
 
 
@@ -21,6 +22,7 @@ class Figures:
     p99_ms: float | None = None
     confirm_p50_ms: float | None = None
     confirm_p99_ms: float | None = None
+    read_bytes: float | None = None
 
 
 @dataclasses.dataclass
@@ -80,9 +82,21 @@ def cell(field: str, sides: Sequence[Figures]) -> str:
     return text
 
 
+def summary(sides: Sequence[Figures]) -> str:
+    """One line, with the first side's ratios to the second."""
+    parts = []
+    for field, name in TARGET_NAMES.items():
+        values = [getattr(side, field) for side in sides[:2]]
+        if all(values):
+            ratio = f" = {show(values[0] / values[1])}" if len(values) == 2 else ""
+            parts.append(f"{name} {' / '.join(map(show, values))}{ratio}")
+    return "; ".join(parts)
+
+
 def table(heading: str, rows: dict[str, list[Figures]], verdicts: dict[str, str],
           fields: Sequence[str] = tuple(COLUMNS)) -> str:
-    """Both dictionaries are keyed by title. Without verdicts, the table has no column for them."""
+    """Both dictionaries are keyed by title. Empty columns are left out."""
+    fields = [field for field in fields if any(cell(field, row) != "–" for row in rows.values())]
     lines = [[heading, *(COLUMNS[field] for field in fields), *(["Target"] if verdicts else [])]]
     lines.append(["---"] * len(lines[0]))
     for title, sides in rows.items():

@@ -2,15 +2,19 @@
 
 import concurrent.futures
 import dataclasses
+import functools
 import json
 import subprocess
 import sys
 import time
 from collections.abc import Callable
 
+import log_workloads
 import pika
 from brokers import Nodes
+from costs import cpu_us
 from figures import Figures, Target
+from log_workloads import FLUSH_S, REPLAYED_BYTES, scaled
 from warren_cluster import BUILD
 
 REPLICATED = "--queue-type quorum --confirm 1000"
@@ -21,7 +25,7 @@ PACED = f"{REPLICATED} --prefetch 500"
 PAIRS = "--queues 100 --producers 100 --consumers 100 --size 256"
 DECLARES = 100
 IN_FRAMES = "--consumers 0 --confirm 10000 --batch 100"
-REPLAYED_BYTES = 300 << 20  # several times what a node caches
+BUSY_PAIRS = 500
 
 Measure = Callable[[Nodes, float], Figures]  # measures for so many seconds
 
@@ -31,20 +35,17 @@ class Workload:
     title: str
     measure: Measure
     targets: list[Target] = dataclasses.field(default_factory=list)
-    plugin: str = ""  # "mqtt", "stomp" or "stream"; such a workload runs only if it is named
+    plugin: str = ""  # "mqtt", "stomp", "stream" or "kafka"
     has_floor: bool = True  # whether the minimal broker in floor/ can run it
-
-
-def cpu_us(nodes: Nodes) -> float:
-    """Reads the processes' CPU clocks, whose ids Linux derives from the pids."""
-    return sum(time.clock_gettime(~pid << 3 | 2) for pid in nodes.pids) * 1e6
+    is_usual: bool = True  # if not, or with a plugin, it runs only if it is named
 
 
 def load(flags: str, client_nodes: int = 1, queue: str = "") -> Measure:
     """Runs warren-perf with these flags, and with its clients on so many of the nodes."""
     def measure(nodes: Nodes, seconds: float) -> Figures:
         result = json.loads(subprocess.check_output(
-            [BUILD / "broker/warren-perf", "--json", "--random-bodies", "--warmup", "1",
+            [BUILD / "broker/warren-perf", "--json", "--random-bodies",
+             "--warmup", str(min(1, 2 * seconds)),
              "--time", str(seconds), "--uri", ",".join(nodes.uris[:client_nodes]),
              "--queue", queue or f"compare-{time.monotonic_ns()}",
              "--pids", ",".join(map(str, nodes.pids)), *flags.split()], timeout=seconds + 120))
@@ -74,18 +75,19 @@ def against_classic(nodes: Nodes, seconds: float) -> Figures:
 def declare(nodes: Nodes, _seconds: float) -> Figures:
     with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", nodes.ports[0])) as client:
         channel = client.channel()
-        begin, used = time.monotonic(), cpu_us(nodes)
+        begin, used = time.monotonic(), cpu_us(nodes.pids)
         for number in range(DECLARES):
             channel.queue_declare(f"declared-{number}", durable=True,
                                   arguments={"x-queue-type": "quorum"})
-        return Figures((cpu_us(nodes) - used) / DECLARES, DECLARES / (time.monotonic() - begin))
+        return Figures((cpu_us(nodes.pids) - used) / DECLARES,
+                       DECLARES / (time.monotonic() - begin))
 
 
 def idle(nodes: Nodes, seconds: float) -> Figures:
     time.sleep(2)  # for the work that follows a start
-    used = cpu_us(nodes)
+    used = cpu_us(nodes.pids)
     time.sleep(seconds)
-    return Figures((cpu_us(nodes) - used) / seconds / len(nodes.pids))
+    return Figures((cpu_us(nodes.pids) - used) / seconds / len(nodes.pids))
 
 
 def ratios(**bounds: float) -> list[Target]:
@@ -103,12 +105,25 @@ def stream_replay(title: str, size: int, cpu_us_ratio: float) -> Workload:
     def measure(nodes: Nodes, seconds: float) -> Figures:
         queue = f"compare-{time.monotonic_ns()}"
         flags = (f"--protocol stream --port {nodes.plugin_ports['stream']} --size {size} "
-                 f"--messages {REPLAYED_BYTES // size}")
+                 f"--messages {scaled(REPLAYED_BYTES // size, seconds)}")
         load(f"{flags} {IN_FRAMES} --keep", queue=queue)(nodes, seconds)
-        time.sleep(2)  # for the flushes that follow the writes
+        time.sleep(FLUSH_S)
         read = load(f"{flags} --producers 0 --offset first", queue=queue)(nodes, seconds)
         return Figures(read.cpu_us, read.rate)
     return Workload(title, measure, ratios(cpu_us=cpu_us_ratio), "stream", has_floor=False)
+
+
+def over_kafka(title: str, measure: Measure) -> Workload:
+    return Workload(f"Kafka, {title}", measure, plugin="kafka", has_floor=False)
+
+
+def busy_connections(window: int) -> Workload:
+    def measure(nodes: Nodes, seconds: float) -> Figures:
+        pairs = scaled(BUSY_PAIRS, seconds)
+        return load(f"--queues {pairs} --producers {pairs} --consumers {pairs} --confirm {window} "
+                    f"--prefetch 500 --ack-every {window} --queue-type quorum")(nodes, seconds)
+    return Workload(f"{2 * BUSY_PAIRS:,} busy connections, {window} unconfirmed messages each",
+                    measure, has_floor=False, is_usual=False)
 
 
 # In the order in which they run: those that leave work behind come last.
@@ -142,6 +157,16 @@ WORKLOADS = {
                                      IN_FRAMES, cpu_us=0.5),
     "stream-read": stream_replay("Stream protocol, replaying 100 B", 100, 0.5),
     "stream-read-1KiB": stream_replay("Stream protocol, replaying 1 KiB", 1024, 1),
+    "kafka-write": over_kafka("writing 1 KiB in batches of 1,000", log_workloads.kafka_write),
+    "kafka-read": over_kafka("replaying 1 KiB", log_workloads.kafka_replay),
+    "kafka-follow": over_kafka("4 consumers of 1 partition",
+                               functools.partial(log_workloads.kafka_follow, partitions=1)),
+    "kafka-idle": over_kafka("4 consumers of 1 busy and 999 idle partitions",
+                             functools.partial(log_workloads.kafka_follow, partitions=1000)),
+    "kafka-interleaved": over_kafka("replaying 1 KiB from 64 partitions with small batches",
+                                    log_workloads.kafka_interleaved),
+    "interleaved": Workload("Replaying 1 KiB from 256 streams of one publisher",
+                            log_workloads.amqp_interleaved, has_floor=False, is_usual=False),
     "16B": Workload("1 queue, 16 B", load(f"{FULL_SPEED} --size 16"), ratios(rate=25)),
     "classic": Workload("Quorum queue against RabbitMQ's unreplicated classic queue",
                         against_classic, ratios(rate=6)),
@@ -156,8 +181,13 @@ WORKLOADS = {
     "16KiB": Workload("1 queue, 16 KiB", load(f"{FULL_SPEED} --size 16384"), ratios(rate=4)),
     "flood": Workload("100 messages/s beside a flood of 16 KiB (rate and CPU of the flood)",
                       beside_flood, ratios(p50_ms=0.25, p99_ms=0.25)),
+    "connections": busy_connections(2),
+    "connections20": busy_connections(20),
     "transient": Workload("Transient queue, automatic acks, 16 B",
                           load("--transient --auto-ack --size 16"), ratios(rate=10)),
     "declare": Workload("Declaring quorum queues one at a time", declare, has_floor=False),
 }
+COST_WORKLOADS = ("idle", "rate100", "steady", "waiting32", "1KiB", "stream-write-1KiB",
+                  "stream-read-1KiB", "kafka-write", "kafka-read", "16B", "16KiB", "flood",
+                  "connections")
 CLOUD_WORKLOADS = ("rate100", "steady", "waiting", "waiting32")

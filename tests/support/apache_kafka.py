@@ -18,6 +18,8 @@ from port_blocks import release_ports, reserve_ports
 VERSION = "4.4.0"
 NODES = (1, 2, 3)
 CLUSTER_ID = "d2FycmVuLWJlbmNobWFyaw"
+# A compiler thread that ends would take its CPU time out of /proc.
+BROKER_OPTIONS = ("-Xms1G", "-Xmx1G", "-XX:+UseG1GC", "-XX:-UseDynamicNumberOfCompilerThreads")
 
 
 @functools.cache
@@ -77,6 +79,8 @@ class ApacheKafka:
             "controller.quorum.voters": ",".join(f"{n}@{self.address(n, True)}" for n in NODES),
             "log.dirs": self.data / f"node{node}",
             "min.insync.replicas": 2,
+            "initial.broker.registration.timeout.ms": 300_000,
+            "log.segment.delete.delay.ms": 1000,  # and not during a later measurement
         }
 
     def start(self) -> Self:
@@ -88,7 +92,7 @@ class ApacheKafka:
                                 settings), check=True, capture_output=True)
             with (self.data / f"node{node}.log").open("w") as log:
                 self.processes[node] = subprocess.Popen(
-                    java("kafka.Kafka", settings, options=("-Xms1G", "-Xmx1G", "-XX:+UseG1GC")),
+                    java("kafka.Kafka", settings, options=BROKER_OPTIONS),
                     stdout=log, stderr=log)
         return self
 
