@@ -15,9 +15,10 @@ if(WARREN_QUICK_BUILD)
   add_compile_options(-g0)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     add_compile_options(-O1)  # for the light sources and the tests
-    set(message_path_options -O2)  # with -O1, a message takes 8% more CPU time
-    set(unoptimised_options -O0 -fno-profile-use)
-    set(light_options -fno-profile-use -mllvm=-fast-isel -mllvm=-inline-threshold=25
+    set(message_path_options -O2 ${pgo_options})  # with -O1, a message takes 8% more CPU time
+    set(pgo_options)  # so that a new profile recompiles nothing else
+    set(unoptimised_options -O0)
+    set(light_options -mllvm=-fast-isel -mllvm=-inline-threshold=25
       -mllvm=-inlinehint-threshold=25)
   endif()
 endif()

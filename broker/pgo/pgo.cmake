@@ -13,7 +13,7 @@ if(WARREN_PGO STREQUAL "off" OR WARREN_SANITIZE OR NOT CMAKE_BUILD_TYPE MATCHES 
 endif()
 
 # File-local functions are then named without the directory of the build.
-set(pgo_options "SHELL:-mllvm -static-func-full-module-prefix=false")
+set(pgo_options -mllvm=-static-func-full-module-prefix=false)
 if(WARREN_PGO STREQUAL "generate")
   list(APPEND pgo_options -fprofile-generate)
   add_link_options(-fprofile-generate)

@@ -78,7 +78,8 @@ TRIAL_SECONDS = 0.02
 
 
 def build() -> None:
-    subprocess.run(["cmake", "--preset", "optimised", "-B", INSTRUMENTED, "-DWARREN_PGO=generate"],
+    """Only the message paths are instrumented, so the rest comes from the compiler's cache."""
+    subprocess.run(["cmake", "--preset", "release", "-B", INSTRUMENTED, "-DWARREN_PGO=generate"],
                    cwd=ROOT, check=True)
     subprocess.run(["cmake", "--build", INSTRUMENTED, "--target", "warren-server"], check=True)
 
