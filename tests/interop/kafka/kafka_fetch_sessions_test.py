@@ -58,7 +58,9 @@ class Session:
         wait_until(lambda: self.fetch() and condition(self.known), interval=0.01)
 
     def settle(self):
-        """Fetches until a response names no partition."""
+        """Fetches until a response names no partition, and the session keeps its surveys."""
+        for _ in range(8):
+            self.fetch()
         wait_until(lambda: not self.fetch(), interval=0.01, what="an empty response")
         return self
 

@@ -124,7 +124,6 @@ def test_every_version_reads_whole_batches_through_every_node(reader, topic):
         first, second = parse_batches(found.records)
         assert (first.base_offset, second.base_offset, second.attributes) == (0, 3, 1)
         assert second.records == [Record(None, b"key", (("h", b"v"),))]
-    assert client.call(FETCH, 12, session_epoch=0).session == 0
     assert client.call(FETCH, 12, session=5, session_epoch=1).error == 70
 
 

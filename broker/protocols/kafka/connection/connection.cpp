@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -117,7 +118,9 @@ bool Connection::has_memory_for_request(bool is_produce) {
   if (input_.size() < service::uncharged_bytes) return true;
   if (is_produce && *settings_->produce_bytes < settings_->guaranteed_produce_bytes) return true;
   const service::MemoryBudget& budget = *client_.context().memory();
-  const std::uint64_t kept = is_produce ? budget.used(service::Pool::requests) : 0;
+  const std::uint64_t used = budget.used(service::Pool::requests);
+  const std::uint64_t kept =
+      is_produce ? used - std::min<std::uint64_t>(used, *settings_->fetch_session_bytes) : 0;
   if (budget.room_alone(service::Pool::requests) > kept) return true;
   memory_timer_.start(request_memory_poll, [this] { client_.work_budget().touch(); });
   return false;

@@ -19,6 +19,8 @@ constexpr Milliseconds survey_interval{5};
 constexpr Milliseconds overdue_survey = longest_survey_wait + Milliseconds(500);
 // A delivery repeats the survey of its section, but a busy consumer repeats those of all sections.
 constexpr std::size_t min_section_partitions = 32, max_group_sections = 4;
+// Another node keeps a cancelled survey until its time is over, so only a stable set keeps any.
+constexpr std::uint64_t stable_fetch_requests = 8;
 
 }  // namespace
 
@@ -37,7 +39,8 @@ void FetchWait::begin(const Terms& terms, std::function<void()> on_due) {
   on_due_ = std::move(on_due);
   began_ = reactor_.now();
   has_error_ = false;
-  if (++requests_ <= 2) divide(requests_ == 1 ? 1 : max_group_sections);
+  if (++requests_ == 1 || requests_ == stable_fetch_requests)
+    divide(requests_ == 1 ? 1 : max_group_sections);
   bool awaits_answer = false;
   for (Section& section : sections_) {
     if (section.survey && keeps_surveys() && has_same_limit &&
@@ -73,7 +76,8 @@ void FetchWait::divide(std::size_t sections_per_group) {
 
 // A request that does not wait would miss a confirmed record whose survey is just being answered.
 bool FetchWait::keeps_surveys() const {
-  return requests_ > 1 && terms_.max_wait > Milliseconds(0) && terms_.min_bytes > 0 && !has_error_;
+  return requests_ >= stable_fetch_requests && terms_.max_wait > Milliseconds(0) &&
+         terms_.min_bytes > 0 && !has_error_;
 }
 
 void FetchWait::on_moved(std::size_t partition) {

@@ -33,6 +33,7 @@ PendingFetch::PendingFetch(Call<FetchRequest> call, std::shared_ptr<FetchSession
       positions_(session_->set().positions()),
       began_(context_.node().reactor().now()),
       memory_(context_.node().memory(), service::Pool::output),
+      set_memory_(context_.node().memory(), service::Pool::requests),
       wait_(session_->wait()),
       ports_(make_ports()),
       timer_(context_.node().reactor()) {
@@ -42,7 +43,7 @@ PendingFetch::PendingFetch(Call<FetchRequest> call, std::shared_ptr<FetchSession
     const auto found = std::ranges::find(states_, stream, &PartitionState::stream);
     if (found != states_.end()) start_ = static_cast<std::size_t>(found - states_.begin());
   }
-  if (!session_->is_kept) memory_.set(session_->set().memory_bytes());
+  if (!session_->is_kept) set_memory_.set(session_->set().memory_bytes());
   const auto max_bytes =
       std::min<std::uint32_t>(byte_limit(request.max_bytes), largest_fetch_bytes);
   const std::uint32_t min_bytes = std::min(byte_limit(request.min_bytes), std::max(max_bytes, 1u));
@@ -79,7 +80,7 @@ QueueId& PendingFetch::first_unserved() const {
 // The client chooses how long it waits, so a large request gives way when others need its memory.
 void PendingFetch::on_tick() {
   if (!is_answered() && session_->follow_catalog()) wait_.on_states_changed();
-  if (!is_answered() && call_.memory_bytes() >= service::uncharged_bytes &&
+  if (!is_answered() && call_.memory_bytes() + set_memory_.bytes() >= service::uncharged_bytes &&
       memory_.budget().room_alone(service::Pool::requests) == 0)
     wait_.stop_waiting();
 }

@@ -74,7 +74,7 @@ class PendingFetch {
   const std::span<const FetchPosition> positions_;
   std::size_t start_ = 0;
   const BootTime began_;
-  service::Charge memory_;
+  service::Charge memory_, set_memory_;
   FetchWait& wait_;
   std::vector<FetchShare> shares_;
   const PartitionReader::Ports ports_;
