@@ -360,14 +360,16 @@ void ReplicaReads::finish_part(JobAt job) {
 // Keeps or loads the entries for twice as much as the reader has just got.
 void ReplicaReads::read_ahead(LogRead request, const LogPage& page, BootTime now) {
   const LoadRoom& room = *setting_.room;
-  if (room.bytes >= room.limit || room.reading >= max_disk_reads) return;
+  if (room.bytes >= 2 * room.limit) return;
+  // Without room to load more, a partly read entry is still kept.
+  const bool may_load = room.bytes < room.limit && room.reading < max_disk_reads;
   const auto twice = [](std::uint64_t amount) {
     return static_cast<std::uint32_t>(std::min<std::uint64_t>(2 * amount, UINT32_MAX));
   };
   request.from = page.next;
   request.max_bytes = twice(request.max_bytes);
   request.max_records = std::max<std::uint32_t>(twice(request.max_records), max_disk_reads);
-  std::size_t reads = 0;
+  std::size_t reads = may_load ? 0 : max_disk_reads;
   PendingPage next(plan_from_disk(*machine().find(request.stream), request, reads), loader_);
   if (!next.empty()) ahead_[{request.stream, page.next}] = {std::move(next), now + reader_linger};
 }
