@@ -31,6 +31,11 @@ void tell_alarm(const service::ReactorContexts& contexts, std::string source, bo
                       broker.reactor().wall_ms());
 }
 
+// Free memory is kept only below this size, so that it does not make the caches shrink.
+std::uint64_t retention_limit(std::uint64_t memory_limit) {
+  return std::min<std::uint64_t>(memory_limit / 5 * 3, 200u << 20);
+}
+
 }  // namespace
 
 std::shared_ptr<ResourceWatch> ResourceWatch::start(const Parts& parts,
@@ -108,8 +113,10 @@ std::uint64_t ResourceWatch::look_at_memory() {
   const bool is_recent = reactor_.now() < last_.alarm_change + hysteresis_time;
   memory_.move_to(memory_limit_, memory_limit_ - (is_recent ? memory_limit_ / 16 : 0));
   std::uint64_t resident = runtime::resident_octets();
-  if (memory_.is_above(resident) && (reactor_.now() >= last_.trim + trim_every ||
-                                     resident >= last_.trimmed_bytes + trim_after_growth)) {
+  const bool should_trim = memory_.is_above(resident) ||
+                           (retention_.retains() && resident > retention_limit(memory_limit_));
+  if (should_trim && (reactor_.now() >= last_.trim + trim_every ||
+                      resident >= last_.trimmed_bytes + trim_after_growth)) {
     runtime::release_free_memory();
     last_.trim = reactor_.now();
     resident = last_.trimmed_bytes = runtime::resident_octets();
@@ -167,7 +174,7 @@ void ResourceWatch::tick() {
   exchange_->tick();
   // Free memory must not be the reason why caches shrink, which begins at two thirds of the limit.
   const bool is_short =
-      backend_.has_reduced_caches() || last_.resident_bytes > memory_limit_ / 5 * 3;
+      backend_.has_reduced_caches() || last_.resident_bytes > retention_limit(memory_limit_);
   if (retention_.update(reactor_.now(), runtime::disk_traffic_bytes(), is_short))
     runtime::retain_free_memory(retention_.retains());
 }

@@ -15,7 +15,7 @@ namespace warren::runtime {
 namespace {
 
 // This is more than the store's scrub reads.
-constexpr std::uint64_t busy_bytes_per_ms = 14u << 10;
+constexpr std::uint64_t busy_bytes_per_ms = 20u << 10;
 // A node that stays busy must not keep an old peak. The pause exceeds the allocator's decay time.
 constexpr Milliseconds longest_retention{30'000}, retention_pause{4500};
 
