@@ -217,7 +217,7 @@ SessionReady QueueSession::turn(BootTime now) {
   requests_.tick(now);
   stream_.tick(now);
   moves_->turn(now);
-  commands_.make_batches(catalog_index_, holdings_, now);
+  if (!commands_.gathers_publishes(now)) commands_.make_batches(catalog_index_, holdings_, now);
   drain();
   std::erase_if(closings_, [&](const auto& item) {
     const Closing& closing = item.second;

@@ -245,7 +245,7 @@ void SessionCommands::drop_uploads(std::uint64_t key, BootTime now) {
 // settle are still claimed. A settle sent after its own claim would refer to a checkout that the
 // leader has just replaced, and would be refused.
 void SessionCommands::make_batches(CatalogIndex catalog_index, Holdings& holdings, BootTime now) {
-  if (stream_.phase() != Phase::flowing || gathers_publishes(now)) return;
+  if (stream_.phase() != Phase::flowing) return;
   std::span left(unsent_);
   while (!left.empty() && !stream_.full()) {
     std::size_t count = 0, bytes = 0;

@@ -33,6 +33,8 @@ class SessionCommands {
   void drop_uploads(std::uint64_t key, BootTime now);
   // Uses `holdings` to translate the messages in settles to the checkouts that the leader knows.
   void make_batches(CatalogIndex catalog_index, Holdings& holdings, BootTime now);
+  // True if a turn should make no batches yet. A request that must follow them still does.
+  bool gathers_publishes(BootTime now) const;
   void enable_compression() { compressor_.enable(); }
   void on_decided(const session::Decided& decided, BootTime now);
   void on_host_activity(BootTime now);
@@ -69,7 +71,6 @@ class SessionCommands {
   BootTime patience() const;
   bool delays_light_publishers(BootTime now) const;
   bool favours_floods(BootTime now) const;
-  bool gathers_publishes(BootTime now) const;
   void share_room();
 
   const SessionConfig& config_;

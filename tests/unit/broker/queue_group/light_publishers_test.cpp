@@ -67,6 +67,19 @@ TEST_F(FavouredFlood, DoesNotHoldBackAnAck) {
   EXPECT_EQ(to_host.size(), before + 1);
 }
 
+TEST_F(FavouredFlood, IsNotOvertakenByADrain) {
+  flood(5);
+  const auto batches = [this] {
+    return std::ranges::count_if(to_host, [](const auto& sent) {
+      return std::holds_alternative<session::Batch>(sent.body);
+    });
+  };
+  const auto before = batches();
+  client.ask(CheckLink{}, {}, now);
+  client.turn(now);
+  EXPECT_EQ(batches(), before + 1);
+}
+
 TEST_F(FavouredFlood, ExcludesManySmallMessages) {
   flood(1);
   for (int i = 0; i < 1024; ++i)
