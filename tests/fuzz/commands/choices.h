@@ -72,8 +72,9 @@ class Choices {
   void record(std::string_view result) {
     digest_ = storage::crc32c_extend(digest_, result.data(), result.size());
   }
+  static bool is_compared_with_release() { return std::getenv("WARREN_FUZZ_DIGEST") != nullptr; }
   void print_digest() const {
-    if (std::getenv("WARREN_FUZZ_DIGEST") != nullptr) fmt::print("{:08x}\n", digest_);
+    if (is_compared_with_release()) fmt::print("{:08x}\n", digest_);
   }
 
  private:

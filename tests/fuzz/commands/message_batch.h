@@ -100,6 +100,7 @@ class MessageBatch {
   }
 
   void add_regrouping() {
+#if __has_include("broker/catalog/regrouping.h")  // this file is also compiled with the release
     const log::Index* index = queue_.messages.log();
     if (index == nullptr) return add_records();
     const Ordinal first = index->front().offset.next(draw_.below(8));
@@ -115,6 +116,7 @@ class MessageBatch {
     });
     if (draw_.one_in(4)) group_.apply({.stamp = group_.state().stamp().next(draw_.number(day_ms))});
     add(queue::PartCommand{{}, queue_group::regrouping_part_id, command.encode()});
+#endif
   }
 
  private:

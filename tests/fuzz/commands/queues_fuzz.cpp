@@ -229,7 +229,7 @@ class QueueCommands {
   void move_or_clean() {
     if (record().stream) {
       MessageBatch batch(draw_, group(), id());
-      if (draw_.one_in(3))
+      if (!Choices::is_compared_with_release() && draw_.one_in(3))
         batch.add_regrouping();
       else
         batch.add_cleaning();

@@ -32,7 +32,7 @@ void TransactionChecker::on_commit(std::uint64_t number, Content content) {
 
 void TransactionChecker::on_entry(GroupId group, EntryIndex entry,
                                   const queue_group::EntryContents& contents) {
-  if (published_by_.empty() || contents.only_parts) return;
+  if (published_by_.empty() || contents.only_parts || regrouped_.contains({group, entry})) return;
   std::map<std::uint64_t, std::set<Key>> found;
   for (const queue::Content& message : contents.messages)
     if (!message.dead_letter && !is_part(message.body))

@@ -33,6 +33,8 @@ class TransactionChecker {
   void on_refused(std::uint64_t number);
   // Its client was told that it is committed.
   void on_committed(std::uint64_t number);
+  // The entry has copies of stored messages, which are not publishes of their transactions.
+  void on_regrouped(GroupId group, EntryIndex entry) { regrouped_.emplace(group, entry); }
   void on_entry(GroupId group, EntryIndex entry, const queue_group::EntryContents& contents);
   // Gone, of a queue from which transactions alone take.
   void on_settled(const Place& place);
@@ -51,6 +53,7 @@ class TransactionChecker {
   std::map<Key, std::uint64_t> published_by_;
   std::map<Place, std::vector<std::uint64_t>> settled_by_;  // one after the other had it
   std::set<Place> gone_;
+  std::set<std::pair<GroupId, EntryIndex>> regrouped_;
   std::set<Place> settled_by_success_;
 };
 

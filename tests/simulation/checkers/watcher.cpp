@@ -1,14 +1,30 @@
 #include "tests/simulation/checkers/watcher.h"
 
 #include <fmt/format.h>
+#include <algorithm>
 #include <utility>
 
 #include "broker/amqp_codec/properties.h"
+#include "broker/queue_group/codec/command_codec.h"
+#include "broker/queue_group/log_runs.h"
 #include "tests/simulation/cluster.h"
 #include "tests/simulation/moves/move_checker.h"
 #include "tests/support/mqtt_state.h"
 
 namespace warren::simulation {
+
+namespace {
+
+bool has_only_replacements(const raft::Entry& entry) {
+  const auto decoded = queue_group::decode_entry(entry.data);
+  if (!decoded || decoded->batches.size() != 1) return false;
+  const auto batch = queue_group::decode_batch(decoded->batches.front().blob);
+  return batch && batch->has_part_commands &&
+         std::all_of(batch->commands.begin(), batch->commands.end() - 1,
+                     queue_group::is_replacement);
+}
+
+}  // namespace
 
 using namespace std::chrono_literals;
 using raft_group::raft_id;
@@ -52,6 +68,8 @@ void Watcher::on_entry(GroupId group, const raft::Entry& entry) {
     seen.stamp = Stamp();
   if (group == catalog_group_id || entry.kind != raft::EntryKind::command) return;
   if (raft::is_compressed(entry.bytes())) ++cluster_.world.tally["compressed entry applied"];
+  if (has_only_replacements(entry))
+    cluster_.checkers.transactions.on_regrouped(group, EntryIndex(entry.index.value));
   if (auto contents = cluster_.contents.get(group, entry); !contents->messages.empty())
     groups_[group].contents.emplace_back(entry.index.value, std::move(contents));
 }
