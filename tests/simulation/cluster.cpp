@@ -125,7 +125,11 @@ void Cluster::maybe_crash_within_write(NodeId node) {
   world.after_us(world.draw(1'000, 500'000), [this, node] { start(node); });
 }
 
-Cluster::~Cluster() = default;
+// A process that is being destroyed may ask which others are up, so the map must stay valid.
+Cluster::~Cluster() {
+  while (!processes_.empty())
+    processes_.erase(processes_.begin());
+}
 
 Process* Cluster::process(NodeId node) {
   auto at = processes_.find(node);
