@@ -214,7 +214,7 @@ TEST_F(DriverTest, AnUnreadableCommittedEntryIsTriedOnceATick) {
   settle();
   StoredGroup stored;
   stored.group = GroupId(1);
-  stored.self = member(1);
+  stored.self = driver_member(1);
   stored.hard_state = {Term(1), {}, Index(1)};
   stored.first = stored.last = Index(1);
   driver_.remove_group(stored.group);
