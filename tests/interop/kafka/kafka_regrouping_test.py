@@ -54,7 +54,7 @@ def regrouped(cluster):
     return metric(cluster, "regrouped_bytes_total")
 
 
-def test_records_survive_a_failover_and_a_backup_while_they_are_regrouped(tmp_path):
+def test_regrouped_records_survive_a_kill_and_a_backup(tmp_path):
     with KafkaCluster(nodes=3, settings=[*SETTINGS, AT_ONCE]) as cluster:
         cluster.wait_for_leaders(1)
         partitions = write(cluster)
@@ -73,7 +73,7 @@ def test_records_survive_a_failover_and_a_backup_while_they_are_regrouped(tmp_pa
 def replay_factor(node, partition):
     """The bytes that the node reads from files for each byte that it delivers."""
     counters = pathlib.Path(f"/proc/{node.status()[0]['pid']}/io")
-    time.sleep(1)
+    time.sleep(1)  # spreads the attempts, so that one misses the store's background reads
     before = int(counters.read_text().split()[1])
     assert_complete(partition, partition)
     return (int(counters.read_text().split()[1]) - before) / ROUNDS / SIZE
@@ -85,7 +85,7 @@ def test_a_replay_reads_little_else_once_an_alarm_has_ended():
         node.stop()
         node.settings += [AT_ONCE, "disk_free_limit.absolute=1000000GB"]
         node.start()
-        time.sleep(1.5)
+        time.sleep(1.5)  # three intervals, in which nothing may happen
         assert regrouped(node) == 0
         node.ctl(1, "set_disk_free_limit", "1MB")
         wait_until(lambda: regrouped(node) >= STREAMS * ROUNDS * SIZE)
