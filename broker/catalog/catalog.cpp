@@ -10,6 +10,7 @@
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/moves/move_editor.h"
 #include "broker/catalog/placement.h"
+#include "broker/catalog/topics/epoch_editor.h"
 #include "broker/catalog/topics/topic_editor.h"
 
 namespace warren::catalog {
@@ -55,6 +56,7 @@ Result<void> Catalog::dispatch(const Command& command, Applied& applied) {
   PauseEditor pauses(tables_);
   MoveEditor moves(tables_, placer_);
   TopicEditor topics(tables_, applied.effects.arguments_changed);
+  EpochEditor epochs(tables_);
   const auto run_one = [&]<typename One>(const One& one) -> Result<void> {
     if (is_topic_command<One> && tables_.level < topics_level)
       return fail(ReplyCode::internal_error, "topics need feature level 4");
@@ -76,6 +78,8 @@ Result<void> Catalog::dispatch(const Command& command, Applied& applied) {
       return moves.run(one, applied);
     } else if constexpr (requires { topics.run(one); }) {
       return topics.run(one);
+    } else if constexpr (requires { epochs.run(one); }) {
+      return epochs.run(one);
     } else {
       return run(one, applied);
     }

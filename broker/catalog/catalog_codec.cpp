@@ -23,6 +23,7 @@
 //   Version 13, written from level 4 on where queues are paused: last, the pauses.
 //   Version 14, written from level 4 on where queues are moving: last, the moves.
 //   Version 15, written from level 4 on where topics have records: last, those.
+//   Version 16, written from level 5 on where a leader epoch has begun: last, the EpochTable.
 // What can be derived (routing tables, indexes, loads) is not written.
 #include "broker/base/check.h"
 #include "broker/catalog/account_ids.h"
@@ -33,6 +34,7 @@
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/moves/move_editor.h"
 #include "broker/catalog/retained_store.h"
+#include "broker/catalog/topics/epoch_editor.h"
 
 namespace warren::catalog {
 
@@ -53,6 +55,7 @@ constexpr std::uint8_t hash_ids_version = 12;
 constexpr std::uint8_t pauses_version = 13;
 constexpr std::uint8_t moves_version = 14;
 constexpr std::uint8_t topics_version = 15;
+constexpr std::uint8_t epochs_version = 16;
 
 void scalars(auto& archive, auto& tables) {
   archive(tables.index, tables.cluster_id, tables.cluster_name, tables.replicas,
@@ -278,6 +281,25 @@ bool read_topics(ByteReader& in, ReadArchive& archive, Tables& tables) {
   return valid;
 }
 
+void write_epochs(ByteWriter& out, const EpochTable& epochs) {
+  out.varint(epochs.latest);
+  write_map(out, epochs.streams);
+  write_map(out, epochs.truncations);
+  write_map(out, epochs.locks);
+}
+
+bool read_epochs(ByteReader& in, ReadArchive& archive, Tables& tables) {
+  EpochTable& epochs = tables.topics.epochs;
+  archive(epochs.latest);
+  bool valid = epochs.latest <= INT32_MAX;
+  read_items<StreamEpochs>(in, archive, valid, [&](const StreamEpochs& stream) {
+    return EpochEditor(tables).restore(stream);
+  });
+  read_items<Truncation>(in, archive, valid, putting_into(epochs.truncations));
+  read_items<RestoreLock>(in, archive, valid, putting_into(epochs.locks));
+  return valid;
+}
+
 std::string encode(const Tables& tables) {
   const Snapshot all(tables);
   std::vector<const ExchangeInfo*> with_history;
@@ -285,20 +307,21 @@ std::string encode(const Tables& tables) {
     if (exchange.history) with_history.push_back(&exchange);
   });
   ByteWriter out;
-  const std::uint8_t version = !tables.topics.by_name.empty()  ? topics_version
-                               : !tables.moves.empty()         ? moves_version
-                               : !tables.pauses.empty()        ? pauses_version
-                               : stores_hash_ids(tables)       ? hash_ids_version
-                               : !tables.client_ids.empty()    ? client_ids_version
-                               : !tables.mqtt_fences.empty()   ? fences_version
-                               : stores_spread(tables)         ? spread_version
-                               : stores_ids(tables)            ? ids_version
-                               : has_metadata(tables)          ? metadata_version
-                               : tables.level > released_level ? layout_version
-                               : tables.tracing                ? tracing_version
-                               : has_policies(tables)          ? policies_version
-                               : with_history.empty()          ? plain_version
-                                                               : histories_version;
+  const std::uint8_t version = tables.topics.epochs.latest != 0 ? epochs_version
+                               : !tables.topics.by_name.empty() ? topics_version
+                               : !tables.moves.empty()          ? moves_version
+                               : !tables.pauses.empty()         ? pauses_version
+                               : stores_hash_ids(tables)        ? hash_ids_version
+                               : !tables.client_ids.empty()     ? client_ids_version
+                               : !tables.mqtt_fences.empty()    ? fences_version
+                               : stores_spread(tables)          ? spread_version
+                               : stores_ids(tables)             ? ids_version
+                               : has_metadata(tables)           ? metadata_version
+                               : tables.level > released_level  ? layout_version
+                               : tables.tracing                 ? tracing_version
+                               : has_policies(tables)           ? policies_version
+                               : with_history.empty()           ? plain_version
+                                                                : histories_version;
   out.u8(version);
   WriteArchive archive(out);
   scalars(archive, tables);
@@ -324,6 +347,7 @@ std::string encode(const Tables& tables) {
   if (version >= pauses_version) write_map(out, tables.pauses);
   if (version >= moves_version) write_map(out, tables.moves);
   if (version >= topics_version) archive(stored_topics(tables.topics));
+  if (version >= epochs_version) write_epochs(out, tables.topics.epochs);
   return out.take();
 }
 
@@ -336,7 +360,7 @@ std::function<std::string()> Catalog::frozen_octets() const {
 Result<Catalog> Catalog::restore(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t version = in.u8();
-  bool valid = version >= plain_version && version <= topics_version;
+  bool valid = version >= plain_version && version <= epochs_version;
   ReadArchive archive(in);
   Catalog catalog;
   Tables& tables = catalog.tables_;
@@ -397,6 +421,7 @@ Result<Catalog> Catalog::restore(std::string_view octets) {
       return MoveEditor(tables, catalog.placer_).restore(move);
     });
   if (valid && version >= topics_version) valid = read_topics(in, archive, tables);
+  if (valid && version >= epochs_version) valid = read_epochs(in, archive, tables);
   valid = valid && catalog.histories_are_whole();
   if (!valid || !in.at_end()) return fail(ReplyCode::internal_error, "malformed catalog snapshot");
   return catalog;

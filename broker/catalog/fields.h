@@ -226,6 +226,28 @@ void fields(auto& a, Is<RecoveredGroup> auto& v) {
 }
 void fields(auto& a, Is<Recover> auto& v) {
   a(v.cluster_id, v.former_ids, v.survivors, v.groups);
+  a.added_later(v.time);
+}
+void fields(auto& a, Is<EpochStart> auto& v) {
+  a(v.epoch, v.offset);
+}
+void fields(auto& a, Is<StreamEpochs> auto& v) {
+  a(v.stream, v.starts);
+}
+void fields(auto& a, Is<Truncation> auto& v) {
+  a(v.stream, v.time);
+}
+void fields(auto& a, Is<RestoreLock> auto& v) {
+  a(v.vhost, v.name, v.journal);
+}
+void fields(auto& a, Is<LockForRestore> auto& v) {
+  a(v.locks, v.time, v.saved_epoch);
+}
+void fields(auto& a, Is<StartEpochs::Stream> auto& v) {
+  a(v.stream, v.offset, v.saved);
+}
+void fields(auto& a, Is<StartEpochs> auto& v) {
+  a(v.streams);
 }
 void fields(auto& a, Is<DescribeVhost> auto& v) {
   a(v.name, v.description, v.tags, v.default_queue_type, v.protected_from_deletion);

@@ -1,5 +1,7 @@
 #include "broker/log/batch_header.h"
 
+#include <utility>
+
 #include "broker/base/codec.h"
 
 namespace warren::log {
@@ -24,6 +26,7 @@ bool read_record_batch_fields(ByteReader& in, std::uint8_t flags, BatchHeader& h
   header.is_resuming = (flags & resuming_flag) != 0;
   if (unpacked_bytes > UINT32_MAX) return false;
   if ((flags & sequence_flag) == 0) return true;
+  header.truncated_at = std::exchange(header.previous_id, std::nullopt).value_or(0);
   const std::uint64_t producer_id = in.u64_be();
   const std::uint64_t epoch = in.varint();
   const std::uint64_t base_sequence = in.varint();
@@ -38,9 +41,9 @@ std::string BatchHeader::encode() const {
   ByteWriter out;
   out.u8(static_cast<std::uint8_t>(format));
   out.u8((is_compressed ? compressed_flag : 0) | (may_impersonate ? impersonate_flag : 0) |
-         (previous_id ? previous_id_flag : 0) | (sequence ? sequence_flag : 0) |
-         (is_transactional ? transactional_flag : 0) | (is_control ? control_flag : 0) |
-         (is_resuming ? resuming_flag : 0));
+         (previous_id || truncated_at != 0 ? previous_id_flag : 0) |
+         (sequence ? sequence_flag : 0) | (is_transactional ? transactional_flag : 0) |
+         (is_control ? control_flag : 0) | (is_resuming ? resuming_flag : 0));
   out.varint(records);
   out.varint(entries);
   out.varint(timestamp_ms);
@@ -49,7 +52,7 @@ std::string BatchHeader::encode() const {
   out.string(sequences);
   out.string(filter_values);
   out.string(user);
-  if (previous_id) out.varint(*previous_id);
+  if (previous_id || truncated_at != 0) out.varint(previous_id.value_or(truncated_at));
   if (format != NativeFormat::stream_entries) out.varint(unpacked_bytes);
   if (sequence) {
     out.u64_be(sequence->producer_id);

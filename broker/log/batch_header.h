@@ -53,6 +53,9 @@ struct BatchHeader {
   // The producer has no earlier batch under way, so a stream that does not know it accepts any
   // sequence. See service::FailedBatches.
   bool is_resuming = false;
+  // With a sequence: where the stream was last truncated. A producer that has stored nothing since
+  // may have lost batches. It is encoded in the place of `previous_id`, and needs feature level 5.
+  std::uint64_t truncated_at = 0;
   // Reserved for transactions. No client can store such a batch.
   bool is_transactional = false;
   bool is_control = false;

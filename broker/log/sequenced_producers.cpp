@@ -112,9 +112,15 @@ std::expected<std::optional<Ordinal>, BatchRefusal> SequencedProducers::accept(
       return std::unexpected(BatchRefusal::unknown_producer);
   } else {
     const auto checked = known->second.check(batch);
-    if (!checked) return checked;
-    earlier = *checked;
-    if (sequence.epoch == known->second.epoch) next = known->second;
+    if (checked) {
+      earlier = *checked;
+      if (sequence.epoch == known->second.epoch) next = known->second;
+    } else if (checked.error() != BatchRefusal::gap ||
+               known->second.offsets.front().value >= batch.truncated_at) {
+      return checked;
+    } else if (!batch.is_resuming) {
+      return std::unexpected(BatchRefusal::unknown_producer);
+    }
   }
   if (!earlier) next.append(batch.records, end);
   next.written = round_written(now);

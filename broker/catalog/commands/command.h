@@ -19,6 +19,7 @@
 #include "broker/catalog/controls/queue_pause.h"
 #include "broker/catalog/jms/client_id_commands.h"
 #include "broker/catalog/moves/queue_move.h"
+#include "broker/catalog/topics/epoch_table.h"
 #include "broker/catalog/topics/topic_commands.h"
 
 namespace warren::catalog {
@@ -216,8 +217,8 @@ using CommandVariant = std::variant<
     PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter, DeleteParameter,
     NameCluster, RecordSizes, ChangeMqttSubscriptions, DeclareRetainedStore, ChangeMqttFences,
     ClaimClientId, ReleaseClientId, RemoveQueueExpiry, PauseQueue, MoveQueue, CancelMove,
-    SwitchQueue, DeclareSuperStream, CreateTopic, ExtendTopic, AlterTopic, DeleteTopic,
-    ImportTopic>;
+    SwitchQueue, DeclareSuperStream, CreateTopic, ExtendTopic, AlterTopic, DeleteTopic, ImportTopic,
+    LockForRestore, StartEpochs>;
 
 // The special members are defined once, because they take seconds to compile.
 struct Command : CommandVariant {

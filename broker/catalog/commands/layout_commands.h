@@ -96,6 +96,7 @@ struct Recover {
   std::vector<std::uint64_t> former_ids;  // earlier cluster ids; the last is the one being replaced
   std::vector<NodeId> survivors;
   std::vector<RecoveredGroup> groups;
+  Stamp time{};  // by the wall clock; set from `leader_epochs_level` on
 };
 
 }  // namespace warren::catalog

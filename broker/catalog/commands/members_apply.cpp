@@ -9,6 +9,7 @@
 #include "broker/catalog/jms/client_id_editor.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/placement.h"
+#include "broker/catalog/topics/epoch_editor.h"
 #include "broker/catalog/topics/topic_editor.h"
 
 namespace warren::catalog {
@@ -167,6 +168,7 @@ Result<void> Catalog::run(const Recover& command, Applied& applied) {
     layout.put(node);
   }
   layout.recover_groups(command);
+  EpochEditor(tables_).on_recovery(command.time);
   return {};
 }
 

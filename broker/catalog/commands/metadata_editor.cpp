@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "broker/catalog/names.h"
+#include "broker/catalog/topics/epoch_editor.h"
 
 namespace warren::catalog {
 
@@ -47,8 +48,11 @@ Result<void> MetadataEditor::run(const PutParameter& command) {
 }
 
 Result<void> MetadataEditor::run(const DeleteParameter& command) {
-  if (tables_.parameters.erase({command.vhost, command.component, command.name})) return {};
-  return fail(ReplyCode::not_found, fmt::format("no parameter '{}'", command.name));
+  if (!tables_.parameters.erase({command.vhost, command.component, command.name}))
+    return fail(ReplyCode::not_found, fmt::format("no parameter '{}'", command.name));
+  if (command.component == internal_component)
+    EpochEditor(tables_).on_internal_parameter_deleted(command.name);
+  return {};
 }
 
 Result<void> MetadataEditor::run(const NameCluster& command) {

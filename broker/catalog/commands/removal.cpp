@@ -4,6 +4,7 @@
 #include "broker/base/check.h"
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/catalog.h"
+#include "broker/catalog/topics/epoch_editor.h"
 #include "broker/catalog/topics/topic_editor.h"
 
 namespace warren::catalog {
@@ -23,7 +24,10 @@ void Catalog::add_queue(std::shared_ptr<const QueueInfo> queue) {
   if (queue->hidden()) return;
   if (!is_local(queue->group)) placer_.add(*queue);
   ++queues_in_[queue->vhost];
-  if (is_stream(queue->arguments)) tables_.topics.streams.put(StreamPlace{queue->id});
+  if (is_stream(queue->arguments)) {
+    tables_.topics.streams.put(StreamPlace{queue->id});
+    EpochEditor(tables_).on_stream_added(queue->id);
+  }
   if (auto filter = SubscriptionFilter::of(*queue))
     tables_.subscription_filters.put(*std::move(filter));
   tables_.mqtt_queue_pairs.add(*queue, tables_);
@@ -52,6 +56,7 @@ void Catalog::remove_queue(const QueueInfo& queue, Effects& effects) {
   tables_.subscription_filters.erase(kept->id);
   tables_.pauses.erase(kept->id);
   tables_.moves.erase(kept->id);
+  EpochEditor(tables_).on_queue_removed(kept->id);
   TopicEditor(tables_, effects.arguments_changed).on_queue_removed(*kept);
   effects.queues_gone.push_back({kept->id, kept->group});
   end_shared_subscriptions(*kept, effects);

@@ -6,6 +6,7 @@
 
 #include "broker/catalog/names.h"
 #include "broker/catalog/placement.h"
+#include "broker/catalog/topics/leader_epochs.h"
 
 namespace warren::catalog {
 
@@ -13,6 +14,11 @@ namespace {
 
 Result<void> check_new_partitions(const Snapshot& catalog, PairKey topic, std::uint32_t from,
                                   std::uint32_t to, std::uint64_t queues) {
+  if (is_being_restored(catalog, topic.vhost, topic.name))
+    return fail(ReplyCode::resource_locked,
+                fmt::format("topic '{}' is being restored: wait for 'warrenctl restore', or run it "
+                            "again if it was interrupted",
+                            topic.name));
   if (to <= from || to > max_topic_partitions)
     return fail(ReplyCode::precondition_failed,
                 fmt::format("topic '{}' cannot have {} partitions: it needs {} to {}", topic.name,

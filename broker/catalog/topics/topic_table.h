@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "broker/catalog/topics/epoch_table.h"
 #include "broker/catalog/topics/topic_commands.h"
 #include "broker/routing/hash.h"
 #include "broker/routing/persistent_map.h"
@@ -69,6 +70,7 @@ struct TopicTable {
   routing::PersistentMap<TopicRecord, ByName> by_name;
   routing::PersistentMap<TopicRecord, ById> by_id;
   routing::PersistentMap<StreamPlace, ByStream> streams;  // all that have a name; derived
+  EpochTable epochs;
 };
 
 }  // namespace warren::catalog

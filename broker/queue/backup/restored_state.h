@@ -20,7 +20,8 @@ enum class RestoredAs : std::uint8_t {
   copied_in_place,
   copied_to_end,
   end_of_copy,
-  // A batch that replaces a row, if a log::CleanCommand follows it. It needs feature level 4.
+  // A batch that replaces a row, if the command of a cleaning or regrouping follows it. It needs
+  // feature level 4.
   replacement
 };
 

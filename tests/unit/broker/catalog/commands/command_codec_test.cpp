@@ -94,6 +94,8 @@ std::vector<Command> every_command() {
       DeleteTopic{"v", "t", {1, 2}, 3},
       ImportTopic{"v", "t", {1, 2}, {"p", ""}, {{{"a", "b"}}, 5}},
       NameCluster{"n"},
+      LockForRestore{{{"v", "t", "j"}}, Stamp(5), 6},
+      StartEpochs{{{QueueId(1), Ordinal(2), std::vector<EpochStart>{{3, Ordinal(4)}}}}},
       RecordSizes{{{GroupId(1), 300}}, {{NodeId(2), 4000}}}};
 }
 

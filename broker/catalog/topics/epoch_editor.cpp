@@ -1,0 +1,102 @@
+#include "broker/catalog/topics/epoch_editor.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "broker/catalog/topics/leader_epochs.h"
+
+namespace warren::catalog {
+
+namespace {
+
+// An epoch counts the seconds since 2026, so that a new cluster continues above an old one.
+constexpr std::uint64_t epoch_origin_seconds = 1'767'225'600;
+// A clock that is far ahead leaves room for later epochs.
+constexpr std::uint64_t highest_timed_epoch = INT32_MAX - (1u << 24);
+
+// A start replaces the earlier ones that are not below it, so any input gives a valid result.
+std::vector<EpochStart> with_start(std::span<const EpochStart> earlier, EpochStart last) {
+  std::vector<EpochStart> starts{{}};
+  const auto add = [&starts](EpochStart start) {
+    while (!starts.empty() &&
+           (starts.back().epoch >= start.epoch || starts.back().offset >= start.offset))
+      starts.pop_back();
+    starts.push_back({start.epoch, starts.empty() ? Ordinal() : start.offset});
+  };
+  std::ranges::for_each(earlier, add);
+  add(last);
+  return starts;
+}
+
+}  // namespace
+
+Result<void> EpochEditor::run(const LockForRestore& command) {
+  if (tables_.level < leader_epochs_level)
+    return fail(ReplyCode::internal_error, "leader epochs need feature level 5");
+  for (const RestoreLock& lock : command.locks)
+    if (tables_.parameters.find({"", internal_component, lock.journal}) == nullptr)
+      return fail(ReplyCode::not_found, "the restore has been finished or abandoned");
+  if (command.time || epochs_.latest == 0) raise(command.time, command.saved_epoch);
+  for (const RestoreLock& lock : command.locks)
+    epochs_.locks.put(lock);
+  return {};
+}
+
+Result<void> EpochEditor::run(const StartEpochs& command) {
+  if (epochs_.latest == 0) return fail(ReplyCode::precondition_failed, "no epoch has begun");
+  for (const auto& [stream, offset, saved] : command.streams) {
+    const bool was_truncated = epochs_.truncations.erase(stream);
+    if ((!saved && !was_truncated) || tables_.topics.streams.find(stream) == nullptr) continue;
+    std::span<const EpochStart> earlier;
+    if (const StreamEpochs* own = epochs_.streams.find(stream)) earlier = own->starts;
+    if (saved) earlier = *saved;
+    epochs_.streams.put(StreamEpochs{stream, with_start(earlier, {epochs_.latest, offset})});
+  }
+  return {};
+}
+
+// Clients may remember the epoch of an earlier stream with its name.
+void EpochEditor::on_stream_added(QueueId stream) {
+  if (epochs_.latest != 0) epochs_.streams.put(StreamEpochs{stream, {{epochs_.latest, {}}}});
+}
+
+void EpochEditor::on_queue_removed(QueueId queue) {
+  epochs_.streams.erase(queue);
+  epochs_.truncations.erase(queue);
+}
+
+void EpochEditor::on_internal_parameter_deleted(std::string_view name) {
+  const auto before = epochs_.locks;
+  before.for_each([&](const RestoreLock& lock) {
+    if (lock.journal == name) epochs_.locks.erase({lock.vhost, lock.name});
+  });
+}
+
+// A stream that has kept its quorum is included, because the catalog may have lost its epoch.
+void EpochEditor::on_recovery(Stamp time) {
+  if (!time || tables_.level < leader_epochs_level) return;
+  raise(time, 0);
+  tables_.topics.streams.for_each([&](const StreamPlace& place) {
+    if (epochs_.truncations.find(place.stream) == nullptr)
+      epochs_.truncations.put(Truncation{place.stream, time});
+  });
+}
+
+bool EpochEditor::restore(const StreamEpochs& stored) {
+  if (stored.starts.empty() || stored.starts.back().epoch > epochs_.latest ||
+      with_start(stored.starts, stored.starts.back()) != stored.starts)
+    return false;
+  epochs_.streams.put(stored);
+  return true;
+}
+
+void EpochEditor::raise(Stamp time, std::uint32_t saved_epoch) {
+  const std::uint64_t seconds = std::max(time.value / 1000, epoch_origin_seconds);
+  const std::uint64_t timed = std::min(seconds - epoch_origin_seconds, highest_timed_epoch);
+  const std::uint64_t next = std::uint64_t{std::max(epochs_.latest, saved_epoch)} + 1;
+  epochs_.latest = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(next, timed, INT32_MAX));
+}
+
+}  // namespace warren::catalog

@@ -1,0 +1,34 @@
+// EpochEditor: changes the EpochTable. A short-lived view of a Catalog's tables; pure.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "broker/base/result.h"
+#include "broker/catalog/tables.h"
+
+namespace warren::catalog {
+
+class EpochEditor {
+ public:
+  explicit EpochEditor(Tables& tables) : tables_(tables), epochs_(tables.topics.epochs) {}
+
+  Result<void> run(const LockForRestore& command);
+  Result<void> run(const StartEpochs& command);
+
+  void on_stream_added(QueueId stream);
+  void on_queue_removed(QueueId queue);
+  void on_internal_parameter_deleted(std::string_view name);
+  void on_recovery(Stamp time);
+
+  // Returns false if no snapshot can hold it.
+  bool restore(const StreamEpochs& stored);
+
+ private:
+  void raise(Stamp time, std::uint32_t saved_epoch);
+
+  Tables& tables_;
+  EpochTable& epochs_;
+};
+
+}  // namespace warren::catalog
