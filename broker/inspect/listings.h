@@ -65,6 +65,7 @@ struct Queue {
   std::uint64_t message_bytes = 0, messages_delayed = 0, messages_dlx = 0;
   std::string notice;                           // it has not the number of copies that it asked for
   std::optional<std::uint64_t> delivery_limit;  // of a quorum queue
+  Unsent<std::uint32_t> topic_partitions;       // above 0: see QueueChoice::folds_topics
   bool is_paused = false;
   std::string paused_by;
   std::uint64_t paused_at_ms = 0;  // since the Unix epoch

@@ -76,6 +76,8 @@ struct QueueChoice {
   bool reversed = false;
   std::size_t first = 0, count = std::numeric_limits<std::size_t>::max();
   std::vector<std::string> types = {};  // only queues of these types are seen; empty: all
+  // A super stream that is a topic has one row, with its name and the sums of its partitions.
+  bool folds_topics = false;
 };
 
 template <typename Row>

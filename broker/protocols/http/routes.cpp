@@ -24,6 +24,7 @@ constexpr std::array route_tables{
     &stream_client_routes,
     &stream_state_routes,
     &kafka_topic_routes,
+    &kafka_topic_edit_routes,
     &kafka_group_routes,
     &kafka_group_change_routes,
     &vhost_routes,

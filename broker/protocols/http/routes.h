@@ -112,6 +112,9 @@ std::span<const Route> stored_session_routes();
 
 // kafka/
 std::span<const Route> kafka_topic_routes();
+std::span<const Route> kafka_topic_edit_routes();
+std::span<const Route> kafka_record_routes();
+std::span<const Route> kafka_produce_routes();
 std::span<const Route> kafka_group_routes();
 std::span<const Route> kafka_group_change_routes();
 

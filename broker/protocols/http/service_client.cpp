@@ -32,18 +32,26 @@ Error shortened(const Error& error) {
 
 }  // namespace
 
-std::expected<std::unique_ptr<ServiceClient>, Response> ServiceClient::open(
+std::expected<std::shared_ptr<service::ReactorContext>, Response> service_for(
     Context& context, const Request& request) {
   const std::string vhost = request.at("vhost");
   const auto catalog = context.catalog();
   if (catalog && !catalog->vhost_exists(vhost)) return std::unexpected(not_found());
-  const std::shared_ptr<service::ReactorContext> service = context.service();
+  std::shared_ptr<service::ReactorContext> service = context.service();
   if (!service || service->is_stopped())
     return std::unexpected(
         error_response(503, "service_unavailable", "this node is not accepting clients"));
   if (request.user.authorizer && !may_use(service->catalog(), request, vhost))
     return std::unexpected(client_refusal({ReplyCode::not_allowed, ""}));
-  std::unique_ptr<ServiceClient> client(new ServiceClient(service, service->next_key()));
+  return service;
+}
+
+std::expected<std::unique_ptr<ServiceClient>, Response> ServiceClient::open(
+    Context& context, const Request& request) {
+  const auto service = service_for(context, request);
+  if (!service) return std::unexpected(service.error());
+  const std::string vhost = request.at("vhost");
+  std::unique_ptr<ServiceClient> client(new ServiceClient(*service, (*service)->next_key()));
   if (const auto in = client->client_.login().enter_as_operator(request.user, vhost); !in)
     return std::unexpected(client_refusal(in.error()));
   client->set_evictable_ = request.set_evictable;

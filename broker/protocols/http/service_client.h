@@ -105,6 +105,10 @@ class ServiceClient final : private service::ClientSink,
   service::CallbackGuard callback_guard_;
 };
 
+// The service in which the request's user may try to enter its vhost. Errors: as for open().
+std::expected<std::shared_ptr<service::ReactorContext>, Response> service_for(
+    Context& context, const Request& request);
+
 // The completion callback for a Change. ServiceClient detects completion by itself.
 inline constexpr auto ignore_result = [](const auto&...) {};
 

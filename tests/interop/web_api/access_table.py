@@ -92,6 +92,9 @@ LISTS = {
     DELETE warren/retained/:vhost
     GET warren/kafka/topics/:vhost warren/kafka/topics/:vhost/:topic
     GET warren/kafka/topics/:vhost/:topic/partitions warren/kafka/streams/:vhost/:queue
+    PUT warren/kafka/topics/:vhost/:topic
+    POST warren/kafka/topics/:vhost/:topic/settings warren/kafka/topics/:vhost/:topic/partitions
+    DELETE warren/kafka/topics/:vhost/:topic
     GET warren/kafka/groups/:vhost warren/kafka/groups/:vhost/:group
     GET warren/kafka/groups/:vhost/:group/members warren/kafka/groups/:vhost/:group/offsets
     POST warren/kafka/groups/:vhost/:group/reset
