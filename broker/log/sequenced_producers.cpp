@@ -128,6 +128,14 @@ std::expected<std::optional<Ordinal>, BatchRefusal> SequencedProducers::accept(
   return earlier;
 }
 
+bool SequencedProducers::has_stored(QueueId stream, const BatchHeader& batch) const {
+  if (!batch.sequence) return false;
+  const auto known = producers_.find(Key{stream, batch.sequence->producer_id});
+  if (known == producers_.end()) return false;
+  const auto checked = known->second.check(batch);
+  return checked ? checked->has_value() : checked.error() == BatchRefusal::old_duplicate;
+}
+
 void SequencedProducers::note_restored(QueueId stream, const BatchHeader& batch, Ordinal offset,
                                        Stamp written) {
   const ProducerSequence& sequence = batch.sequence.value();

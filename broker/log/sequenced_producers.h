@@ -49,6 +49,8 @@ class SequencedProducers {
   std::expected<std::optional<Ordinal>, BatchRefusal> accept(QueueId stream,
                                                              const BatchHeader& batch, Ordinal end,
                                                              Stamp now);
+  // True if accept() would find that the batch was stored before.
+  bool has_stored(QueueId stream, const BatchHeader& batch) const;
   // Notes a batch from a backup, unless a later one of its producer is known, or there is no room.
   // REQUIRES: the header has a sequence.
   void note_restored(QueueId stream, const BatchHeader& batch, Ordinal offset, Stamp written);

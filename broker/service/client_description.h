@@ -30,6 +30,7 @@ struct ListingRequest {
   bool activities = false;       // of consumers; it visits all unacknowledged messages
   bool logs_only = false;        // only the clients for which uses_logs() holds
   std::string sessions_of;       // the connection whose AMQP 1.0 sessions are described
+  bool fetched_streams = false;  // fills ClientDescription::fetched_streams
 };
 
 struct ConsumerDescription {
@@ -46,6 +47,13 @@ struct ChannelDescription {
   std::vector<ConsumerDescription> consumers;
 };
 
+// A partition that a Kafka client is reading.
+struct FetchedStream {
+  QueueId stream;
+  inspect::LogPosition position;
+  std::string queue;  // set by the listing
+};
+
 struct ClientDescription {
   inspect::Connection row;
   amqp::FieldTable properties;
@@ -57,6 +65,7 @@ struct ClientDescription {
   // Only for inspect::log_client_protocol, which has no channels.
   std::vector<inspect::LogPublisher> log_publishers;
   std::vector<inspect::LogSubscription> log_subscriptions;
+  std::vector<FetchedStream> fetched_streams;
 };
 
 // For ClientSink::describe(): the fields that do not depend on the protocol. The channel may be

@@ -7,9 +7,11 @@
 #include <boost/container/flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
+#include "broker/base/done.h"
 #include "broker/metrics/counts.h"
 #include "broker/metrics/usage.h"
 #include "broker/routing/hash.h"
@@ -101,6 +103,11 @@ class ReactorContext {
 
   // Starts reporting definition changes to the traffic counters and the event log.
   void watch_definitions() { definitions().report_to({traffic_, common_->events}); }
+
+  // Tells whether a stream has consumers that its leader does not know. It calls back on this
+  // reactor, never within the call. Unset in tests.
+  using ReaderSearch = std::function<void(const catalog::QueueInfo&, Done<bool>)>;
+  ReaderSearch find_readers;
 
   // Why publishers are blocked; empty: they are not.
   const std::string& alarm() const { return alarm_; }

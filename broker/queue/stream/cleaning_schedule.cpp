@@ -104,8 +104,8 @@ log::OffsetRange expired_tombstones(const QueueRecord& record, Ordinal last_row,
 
 }  // namespace
 
-CleaningSchedule schedule_cleaning(const QueueRecord& record, const CleanerTimes& times,
-                                   Stamp now) {
+CleaningSchedule schedule_cleaning(const QueueRecord& record, const CleanerTimes& times, Stamp now,
+                                   std::optional<std::uint64_t>) {
   CleaningSchedule schedule;
   const auto last = last_row(record);
   if (!last) return schedule;

@@ -3,6 +3,7 @@
 // docs/internals/decisions/0055-the-cleaner.md.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "broker/base/clock.h"
@@ -23,7 +24,8 @@ struct CleaningSchedule {
   std::optional<Stamp> next_check;
 };
 
-// REQUIRES: record.is_compacted_topic().
-CleaningSchedule schedule_cleaning(const QueueRecord& record, const CleanerTimes& times, Stamp now);
+// `max_bytes` is the size from which producers are refused. REQUIRES: record.is_compacted_topic().
+CleaningSchedule schedule_cleaning(const QueueRecord& record, const CleanerTimes& times, Stamp now,
+                                   std::optional<std::uint64_t> max_bytes = std::nullopt);
 
 }  // namespace warren::queue

@@ -32,6 +32,8 @@ class Resolver {
 
  private:
   bool is_full(QueueId queue, const queue::Publish& publish, QueueEntry& entry);
+  bool is_compacted_topic_full(QueueId stream, const queue::Publish& publish);
+  std::optional<std::uint64_t> compacted_limit(QueueId stream);
   void on_step(const queue::TransactionStep& step, bool is_refused);
 
   const queue::Machine& machine_;
@@ -43,6 +45,9 @@ class Resolver {
   // Set within a transaction's work: `enqueued_` before it.
   std::optional<decltype(enqueued_)> before_transaction_;
   bool verdict_refuses_all_ = false;  // within work that allows no partial result
+  // Results of catalog::compacted_topic_limit(), and the catalog that they are from.
+  std::map<QueueId, std::optional<std::uint64_t>> compacted_limits_;
+  CatalogIndex limits_at_;
 };
 
 }  // namespace warren::queue_group

@@ -54,6 +54,9 @@ class ExternalPermissions {
   bool is_waiting() const { return !waiting_.empty(); }
   // Checks use this time, so that a message costs no reading of the clock.
   void on_tick(BootTime now);
+  BootTime now() const { return now_; }
+  // Changes with each replace_authorizer().
+  std::uint64_t generation() const { return generation_; }
   // Forgets all decisions. Callers that are waiting keep their place.
   void replace_authorizer(std::shared_ptr<auth::Authorizer> authorizer);
 

@@ -24,6 +24,8 @@ namespace warren::service {
 using auth::Access;
 using auth::Resource;
 
+class PartitionGrants;
+
 class Permissions {
  public:
   // `seen_at`: a catalog index at which both existed. A user or vhost that later reuses one of the
@@ -40,7 +42,8 @@ class Permissions {
   // Null for a user of the catalog.
   ExternalPermissions* external() const { return external_.get(); }
 
-  // Error: 403. The default exchange is checked as "amq.default".
+  // Error: 403. The default exchange is checked as "amq.default". The exchange of a topic may also
+  // need that access to all partitions: see catalog::guarded_topic().
   Result<void> check(const catalog::Snapshot& catalog, Access access, Resource resource,
                      std::string_view name);
   // Checks that the user has any permission on the resource, as a passive declare requires.
@@ -63,6 +66,8 @@ class Permissions {
   bool allowed(const catalog::Snapshot& catalog, Access access, Resource resource,
                std::string_view name);
   bool is_allowed_externally(const catalog::Snapshot& catalog, const auth::AccessRequest& request);
+  Result<void> check_partitions(const catalog::Snapshot& catalog, Access access,
+                                std::string_view exchange);
   bool matches_pattern(Access access, std::string_view name);
   const Pattern& topic_pattern(const std::string& expression);
   Result<void> check_topic(const catalog::Snapshot& catalog, const auth::AccessRequest& request);
@@ -86,6 +91,7 @@ class Permissions {
   std::size_t next_answer_ = 0;
   std::map<std::string, Pattern> topics_;  // by expression, as it was given
   std::unique_ptr<ExternalPermissions> external_;
+  std::shared_ptr<PartitionGrants> partitions_;  // null until it is needed
 };
 
 }  // namespace warren::service
