@@ -25,6 +25,8 @@ class Backend {
   // bounded time. The arguments are valid only during the call.
   virtual void authenticate(const Credentials& credentials, const net::ConnectionInfo& connection,
                             LoginCallback done) = 0;
+  // If false, the Chain never passes it credentials with Proof::scram.
+  virtual bool takes_scram() const { return false; }
   // Cancels the pending logins and the checks of its authorizers. No callback runs after it has
   // returned. Called before the reactors are destroyed, perhaps more than once.
   virtual void stop() {}

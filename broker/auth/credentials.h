@@ -12,6 +12,16 @@ enum class Proof : std::uint8_t {
   password,       // or a token; the back end must verify it
   certificate,    // verified by the TLS handshake; there is no password
   other_backend,  // it has accepted the login, and this back end is asked only for permissions
+  scram,          // there is no password; see Backend::takes_scram()
+};
+
+enum class ScramHash : std::uint8_t { sha256, sha512 };
+
+// The result of a SCRAM exchange, in the terms of RFC 5802 §3.
+struct ScramProof {
+  ScramHash hash = ScramHash::sha256;
+  std::string salt{}, auth_message{}, client_proof{};
+  bool operator==(const ScramProof&) const = default;
 };
 
 struct Credentials {
@@ -23,6 +33,7 @@ struct Credentials {
   std::string client_id{}, vhost{};
   // With Proof::certificate: RabbitMQ's spelling of the name in `user`, if that differs.
   std::string other_spelling{};
+  ScramProof scram{};  // with Proof::scram
   bool operator==(const Credentials&) const = default;
 };
 

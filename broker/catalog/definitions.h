@@ -33,7 +33,8 @@ struct VhostInfo {
 struct UserInfo {
   std::string name, password_hash, hashing_algorithm;
   std::vector<std::string> tags;
-  CatalogIndex id;  // of the entry that created it
+  CatalogIndex id;           // of the entry that created it
+  std::string scram_keys{};  // as auth/scram/scram_keys.h encodes them, or empty
 };
 
 struct PermissionInfo {

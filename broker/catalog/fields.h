@@ -143,6 +143,7 @@ void fields(auto& a, Is<DeleteVhost> auto& v) {
 }
 void fields(auto& a, Is<PutUser> auto& v) {
   a(v.name, v.password_hash, v.hashing_algorithm, v.tags);
+  a.added_later(v.scram_keys);
 }
 void fields(auto& a, Is<DeleteUser> auto& v) {
   a(v.name);

@@ -19,6 +19,8 @@ struct DeleteVhost {
 struct PutUser {
   std::string name, password_hash, hashing_algorithm;
   std::vector<std::string> tags;
+  // From `scram_level` on. If it is empty, the user keeps its keys only if it keeps its hash.
+  std::string scram_keys{};
 };
 struct DeleteUser {
   std::string name;
