@@ -16,6 +16,8 @@ constexpr char only_for_compatibility[] = "Ignored; accepted for compatibility w
 
 // The first matching row is used, so a row for one command must precede a general row.
 constexpr OptionHelp option_helps[] = {
+    {"--abandon",
+     "Give up the unfinished restore that has the other options, and unlock its topics"},
     {"--across-all-vhosts", "Check the queues of all virtual hosts"},
     {"--address", "Connect to this host instead of the node's own address"},
     {"--address-family", "The kind of addresses to look up (default: IPv4)"},
@@ -165,6 +167,7 @@ constexpr OptionHelp option_helps[] = {
     {"--to-queue", "Restore the queue under this name"},
     {"--to-vhost", "Restore into this virtual host"},
     {"--topic", "Only this topic (default: all in which the group has offsets)"},
+    {"--topic", "Restore only this topic, with its settings and its groups' offsets", "restore"},
     {"--tracking", "Show the stored offsets and the publishers' sequences instead"},
     {"--unit", "days, weeks (default), months or years", "check_certificate_expiration"},
     {"--unit", "The unit in which sizes are shown"},

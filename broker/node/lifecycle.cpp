@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/catalog/commands/command_codec.h"
+#include "broker/catalog/topics/leader_epochs.h"
 #include "broker/cluster/failures/failed_group.h"
 #include "broker/cluster/placement/quorum_report.h"
 #include "broker/cluster/placement/replica_inventory.h"
@@ -374,6 +375,7 @@ void Lifecycle::recover(std::vector<NodeId> survivors, Done<void> done) {
                  "command again"));
     catalog::Recover order = plan_recovery(*found);
     order.former_ids = catalog->layout().former_ids;
+    if (catalog->allows(catalog::leader_epochs_level)) order.time = Stamp(runtime::wall_ms_now());
     as_member(done, [=, this] { order_recovery(order, done); });
   };
   as_member(done, [=, this] {

@@ -130,13 +130,21 @@ int run_verify_backup(const Options& options) {
 
 int run_restore(const Options& options) {
   backup::Selection selection{options.value("--vhost"), options.value("--queue"),
-                              options.value("--to-vhost"), options.value("--to-queue")};
-  if (selection.queue) selection.vhost = options.vhost;
+                              options.value("--to-vhost"), options.value("--to-queue"),
+                              options.value("--topic")};
+  if (selection.queue && selection.topic) return report_usage("give either --queue or --topic");
+  if (selection.is_within_vhost()) selection.vhost = options.vhost;
   if (selection.to_queue && !selection.queue) return report_usage("--to-queue needs --queue");
   if (selection.to_queue && selection.to_queue->starts_with("amq."))
     return report_usage("names that begin with amq. are reserved");
   if (!selection.vhost && (selection.to_vhost || options.has("--append")))
-    return report_usage("--to-vhost and --append need --vhost or --queue");
+    return report_usage("--to-vhost and --append need --vhost, --queue or --topic");
+  if (options.has("--abandon")) {
+    const auto done = backup::abandon_restore(options, selection);
+    if (!done) return report_backup(options, done.error());
+    return tell(options, "The restore is abandoned, and what it has written stays",
+                {{"abandoned", true}});
+  }
   const auto folder = backup::Folder::open_to_read(options.argument(0));
   if (!folder) return report_backup(options, folder.error());
   if (const int code = check_backup_node(options)) return code;
@@ -171,10 +179,11 @@ constexpr Command backups_table[] = {
     {"restore",
      Help("Restores a backup into a new cluster, or a part of it into any cluster",
           "-p shop --queue orders /var/backups/warren",
-          "With --vhost (-p) or --queue, only that virtual host or queue is restored. Otherwise "
+          "With --vhost (-p), --queue or --topic, only that part is restored. Otherwise "
           "the cluster must be new and have no queues. Restored shovels are paused. To resume an "
           "interrupted restore, run the command again."),
-     "[--backup NAME] [-p VHOST] [--queue NAME] [--to-vhost NAME] [--to-queue NAME] [--append] "
+     "[--backup NAME] [-p VHOST] [--queue NAME] [--topic NAME] [--to-vhost NAME] [--to-queue NAME] "
+     "[--append] [--abandon] "
      "FOLDER",
      1, 1, run_restore},
 };

@@ -75,6 +75,7 @@ constexpr std::array route_tables{
     &saved_state_routes,
     &restore_routes,
     &restore_state_routes,
+    &restore_topic_routes,
     &restore_tracking_routes,
     &stream_row_routes,
     &export_routes,

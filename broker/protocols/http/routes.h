@@ -132,6 +132,7 @@ std::span<const Route> backup_routes();
 std::span<const Route> restore_routes();
 std::span<const Route> saved_state_routes();
 std::span<const Route> restore_state_routes();
+std::span<const Route> restore_topic_routes();
 std::span<const Route> restore_tracking_routes();
 std::span<const Route> stream_row_routes();
 

@@ -13,6 +13,7 @@
 #include "broker/service/backend/regrouper.h"
 #include "broker/service/call_sequencer.h"
 #include "broker/service/log/cleaner/log_cleaner.h"
+#include "broker/service/log/epoch_starts.h"
 
 namespace warren::service {
 
@@ -105,8 +106,13 @@ Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> pl
   for (const auto& sink : event_sinks_)
     groups.push_back(&sink->client_groups());
   moves_ = std::make_unique<MoveAgent>(lanes_, std::move(groups));
-  event_sinks_[lanes_.index_of(catalog_group_id)]->watch_catalog(
-      std::bind_front(&MoveAgent::on_catalog, moves_.get()));
+  ReactorEventSink& of_catalog = *event_sinks_[lanes_.index_of(catalog_group_id)];
+  recovery_epochs_ = std::make_unique<RecoveryEpochs>(of_catalog.reactor(), of_catalog.log(),
+                                                      of_catalog.definitions());
+  of_catalog.watch_catalog([this](const std::shared_ptr<const catalog::Snapshot>& catalog) {
+    recovery_epochs_->on_catalog(*catalog);
+    moves_->on_catalog(catalog);
+  });
 }
 
 Backend::~Backend() = default;
@@ -226,6 +232,7 @@ void Backend::stop(const std::function<void()>& done) {
   to_member([this, done] {
     registrar_.stop();
     sizes_.stop();
+    recovery_epochs_->stop();
     member_.stop();
     lanes_.for_each([](Lane& lane, EventSink&) { lane.stop(); }, done);
   });

@@ -24,6 +24,10 @@ class CatalogCommands {
       : draw_(choices), catalog_(catalog), roster_(catalog.roster()) {}
 
   Command next() {
+#if __has_include("broker/catalog/topics/epoch_table.h")
+    if (!fuzz::Choices::is_compared_with_release() && draw_.one_in(16))
+      return any<LockForRestore, StartEpochs>();
+#endif
     if (draw_.one_in(2))
       return any<DeclareQueue, DeclareQueue, DeleteQueue, DeclareExchange, Bind, Bind, Unbind,
                  ChangeMqttSubscriptions, PutPolicy, SwitchQueue>();
@@ -39,6 +43,9 @@ class CatalogCommands {
 
   void operator()(auto&... values) { (fill(values), ...); }
   void added_later(auto& value) { fill(value); }
+  void added_later(Stamp& time_of_recovery) {
+    if (!fuzz::Choices::is_compared_with_release()) fill(time_of_recovery);
+  }
 
  private:
   template <typename... Kinds>

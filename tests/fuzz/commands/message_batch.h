@@ -150,6 +150,10 @@ class MessageBatch {
       if (draw_.one_in(2))
         header.sequence = {draw_.below(2), draw_.one_of<std::uint16_t>({0, 0, 1, INT16_MAX}),
                            draw_.one_in(4) ? INT32_MAX : draw_.below(6)};
+#if __has_include("broker/catalog/topics/epoch_table.h")
+      if (header.sequence && !fuzz::Choices::is_compared_with_release())
+        header.truncated_at = draw_.number();
+#endif
     } else if (draw_.one_in(2)) {
       const std::uint64_t id = draw_.number(UINT64_MAX - 1);
       log::SequencesWriter ids;

@@ -25,7 +25,9 @@ Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record, s
   const auto cut = cut_saved_batch(record, store);
   if (!cut) return std::unexpected(cut.error());
   if (to.has_messages && record.kind == Kind::in_stream) record.number = 0;
-  if (*cut) return send_cut(to, std::move(record), index, **cut);
+  if (*cut)
+    return send_whole(to, std::move(record), index,
+                      {.body = (*cut)->body, .native = (*cut)->native});
   queue::RestoreItem item{to.vhost, to.name, to.is_hidden};
   if (!record.parts.empty()) item.upload = random_number();
   for (const queue::BodyPart& part : record.parts) {
@@ -37,16 +39,16 @@ Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record, s
   return add(item, index, store);
 }
 
-Checked<> RecordSender::send_cut(const Destination& to, queue::IndexRecord record,
-                                 std::uint64_t index, const records::CleanedBatch& batch) {
+Checked<> RecordSender::send_whole(const Destination& to, queue::IndexRecord record,
+                                   std::uint64_t index, queue::Content content) {
   queue::RestoreItem item{to.vhost, to.name, to.is_hidden};
-  const auto add_content = [&](const queue::Content& content) {
+  const auto add_content = [&](const queue::Content& piece) {
     ByteWriter saved;
-    queue::encode_saved_content(saved, content);
+    queue::encode_saved_content(saved, piece);
     item.content = ByteReader(saved.str()).string();
     return append(item, index);
   };
-  std::string_view body = batch.body;
+  std::string_view& body = content.body;
   if (body.size() > cut_part_bytes) item.upload = random_number();
   record.parts.clear();
   for (; body.size() > cut_part_bytes; body.remove_prefix(cut_part_bytes)) {
@@ -56,7 +58,7 @@ Checked<> RecordSender::send_cut(const Destination& to, queue::IndexRecord recor
   }
   messages_ += record.messages();
   item.record = std::move(record);
-  return add_content({.body = body, .native = batch.native});
+  return add_content(content);
 }
 
 Checked<> RecordSender::add(queue::RestoreItem& item, std::uint64_t index, ContentStore& store) {

@@ -10,7 +10,6 @@
 #include "broker/ctl/backup/content_store.h"
 #include "broker/ctl/backup/restore/restore_plan.h"
 #include "broker/queue/backup/backup_records.h"
-#include "broker/records/cleaning.h"
 
 namespace warren::ctl::backup {
 
@@ -30,12 +29,13 @@ class RecordSender {
   // `index` is the position of a message.
   Checked<> send(const Destination& to, queue::IndexRecord record, std::uint64_t index,
                  ContentStore& store);
+  // Sends a message whose whole body is in memory.
+  Checked<> send_whole(const Destination& to, queue::IndexRecord record, std::uint64_t index,
+                       queue::Content content);
   // Returns once everything is confirmed.
   Checked<> finish();
 
  private:
-  Checked<> send_cut(const Destination& to, queue::IndexRecord record, std::uint64_t index,
-                     const records::CleanedBatch& batch);
   // Reads the item's content, and appends it to the request.
   Checked<> add(queue::RestoreItem& item, std::uint64_t index, ContentStore& store);
   Checked<> append(const queue::RestoreItem& item, std::uint64_t index);

@@ -17,6 +17,8 @@
 #include "broker/ctl/backup/restore/message_writer.h"
 #include "broker/ctl/backup/restore/restore_journal.h"
 #include "broker/ctl/backup/restore/saved_state.h"
+#include "broker/ctl/backup/restore/topic_locks.h"
+#include "broker/ctl/backup/restore/topic_replacement.h"
 #include "broker/ctl/progress.h"
 #include "broker/queue/backup/restored_state.h"
 
@@ -97,7 +99,9 @@ class RestoreRun {
       entry_.backup = name_;
       entry_.cluster_id = cluster_id;
       entry_.start = starting_point_of(present->body, selection_);
+      entry_.replaces_topic = must_replace_topic(saved, present->body);
     }
+    if (entry_.replaces_topic) remove_topic(selection_, present->body);
     auto plan = plan_restore(saved, present->body, selection_);
     if (!plan) return std::unexpected(plan.error());
     plan_ = *std::move(plan);
@@ -114,6 +118,27 @@ class RestoreRun {
     if (const json::value* state = manifest->if_contains("state"))
       if (const auto problems = folder_.verify(name_, *state, checked); !problems.empty())
         return failure(problems.front());
+    return {};
+  }
+
+  // A topic that is missing now may be created before it is locked.
+  bool must_replace_topic(const json::value& saved, const json::value& present) const {
+    if (!selection_.topic || !journal_.has_epochs() || options_.has("--append")) return false;
+    return at(topic_row(saved, *selection_.vhost, *selection_.topic), "id") !=
+           at(topic_row(present, target_vhost_of(selection_), *selection_.topic), "id");
+  }
+
+  Checked<> make_way() {
+    const std::string copy = replaced_topic_name(*selection_.topic, entry_.started_ms);
+    if (!std::exchange(entry_.has_made_way, true)) {
+      if (auto done = make_way_for_topic(options_, journal_, selection_, copy); !done) return done;
+      if (auto done = journal_.write(entry_); !done) return done;
+    }
+    if (call_node(options_, {"GET", path_of("exchanges", {target_vhost_of(selection_), copy}), ""}))
+      plan_.warnings.push_back(fmt::format(
+          "topic '{}' had been created again. The records that it had are now in topic '{}': "
+          "process them, and then delete that topic",
+          *selection_.topic, copy));
     return {};
   }
 
@@ -152,10 +177,11 @@ class RestoreRun {
                         "could drop to make room. Restore under another name",
                         to.name, to.vhost, *messages));
       if (to.has_messages && !options_.has("--append"))
-        return failure(
-            fmt::format("queue '{}' in virtual host '{}' holds {} messages. Use --append "
-                        "to add to them, or restore under another name",
-                        to.name, to.vhost, *messages));
+        return failure(fmt::format(
+            "queue '{}' in virtual host '{}' holds {} messages. Use --append "
+            "to add to them, or {}",
+            to.name, to.vhost, *messages,
+            selection_.topic ? "delete the topic first" : "restore under another name"));
     }
     return {};
   }
@@ -163,6 +189,9 @@ class RestoreRun {
   Checked<> write() {
     if (is_resumable())
       if (auto done = journal_.write(entry_); !done) return done;
+    if (auto done = lock_topics(options_, journal_, plan_); !done) return done;
+    if (entry_.replaces_topic)
+      if (auto done = make_way(); !done) return done;
     // In a new cluster, no queue or message expires until all are restored.
     std::vector<std::string> vhosts;
     if (!is_partial())
@@ -180,6 +209,7 @@ class RestoreRun {
     const auto lacking = restore_saved_state(options_, folder_, name_, plan_, selection_);
     if (!lacking) return std::unexpected(lacking.error());
     arrivals_.losses.insert(arrivals_.losses.end(), lacking->begin(), lacking->end());
+    if (done = start_epochs(options_, journal_, plan_, entry_.started_ms); !done) return done;
     return journal_.finish(*own_account);
   }
 
@@ -245,7 +275,12 @@ class RestoreRun {
     const char* advice = !must_start_over ? "run the same command again to resume it"
                          : is_partial()   ? "remove what it has added and run it again"
                                           : "start a new cluster and run it again";
-    return failure(fmt::format("{}. The restore is incomplete: {}", cause.text, advice),
+    const bool has_locks =
+        !must_start_over && journal_.has_epochs() && !truncated_streams(plan_).empty();
+    const char* locks =
+        has_locks ? ". Kafka's clients cannot use its topics until then, or until you add --abandon"
+                  : "";
+    return failure(fmt::format("{}. The restore is incomplete: {}{}", cause.text, advice, locks),
                    cause.code);
   }
 
@@ -266,6 +301,15 @@ class RestoreRun {
 };
 
 }  // namespace
+
+Checked<> abandon_restore(const Options& options, const Selection& selection) {
+  const auto journal = RestoreJournal::open(options, selection);
+  if (!journal) return std::unexpected(journal.error());
+  if (!journal->unfinished())
+    return failure(
+        "no restore with these options is unfinished: give those of the interrupted one");
+  return journal->discard();
+}
 
 Checked<Restored> restore_backup(const Options& options, const Folder& folder,
                                  const std::string& name, const Selection& selection) {

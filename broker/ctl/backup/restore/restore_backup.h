@@ -16,6 +16,9 @@ struct Restored {
   std::uint64_t messages = 0, expired = 0, paused_shovels = 0;
 };
 
+// Forgets an unfinished restore, and so unlocks its topics. What it has written stays.
+Checked<> abandon_restore(const Options& options, const Selection& selection);
+
 // Without --backup, the backup of an unfinished restore is used instead of `name`.
 Checked<Restored> restore_backup(const Options& options, const Folder& folder,
                                  const std::string& name, const Selection& selection);

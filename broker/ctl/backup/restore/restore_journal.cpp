@@ -18,6 +18,7 @@ std::string journal_key_of(const Selection& selection) {
        {selection.vhost, selection.queue, selection.to_vhost ? selection.to_vhost : selection.vhost,
         selection.to_queue ? selection.to_queue : selection.queue})
     names.push_back(name ? json::value(*name) : json::value());
+  if (selection.topic) names.emplace_back(*selection.topic);
   return checksum_of(json::serialize(names));
 }
 
@@ -30,6 +31,8 @@ RestoreJournal::Entry journal_entry_of(const json::value& saved) {
                               {count("last_queue_id"), flag_at(saved, "had_vhost")}};
   for (const json::value& id : items_at(saved, "appended"))
     entry.appended.insert(static_cast<std::uint64_t>(json_util::integer_of(id)));
+  entry.replaces_topic = flag_at(saved, "replaces_topic");
+  entry.has_made_way = flag_at(saved, "has_made_way");
   return entry;
 }
 
@@ -51,6 +54,7 @@ Checked<RestoreJournal> RestoreJournal::open(const Options& options, const Selec
   }
   journal.is_supported_ = true;
   journal.is_resumable_ = flag_at(reply->body, "resumable");
+  journal.has_epochs_ = flag_at(reply->body, "has_epochs");
   journal.catalog_index_ = json_util::count_at(reply->body, "catalog_index").value_or(0);
   journal.opened_ms_ = json_util::count_at(reply->body, "now_ms").value_or(0);
   if (const json::value& saved = at(reply->body, "journal"); saved.is_object())
@@ -76,6 +80,8 @@ Checked<> RestoreJournal::write(const Entry& entry) const {
                            {"started_ms", entry.started_ms},
                            {"last_queue_id", entry.start.last_queue_id},
                            {"had_vhost", entry.start.had_vhost},
+                           {"replaces_topic", entry.replaces_topic},
+                           {"has_made_way", entry.has_made_way},
                            {"appended", json::array(entry.appended.begin(), entry.appended.end())}};
   return without_reply(call_node(options_, {"PUT", path_, json::serialize(saved)}));
 }

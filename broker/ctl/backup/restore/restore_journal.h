@@ -22,6 +22,8 @@ class RestoreJournal {
     std::uint64_t started_ms = 0;  // by the node's clock
     StartingPoint start;
     std::set<std::uint64_t> appended;  // the destinations that had messages
+    // With --topic: any topic of that name makes way, and whether that step is done.
+    bool replaces_topic = false, has_made_way = false;
   };
 
   // Reads the journal of that selection.
@@ -32,6 +34,9 @@ class RestoreJournal {
   Entry new_entry() const;
   // False if the node's version does not know journals and leases.
   bool is_supported() const { return is_supported_; }
+  // False if the cluster knows no leader epochs and no locks.
+  bool has_epochs() const { return has_epochs_; }
+  const std::string& path() const { return path_; }
   // An estimate of the node's wall clock, which is not behind it.
   std::uint64_t node_time_ms() const;
 
@@ -46,7 +51,7 @@ class RestoreJournal {
 
   const Options& options_;
   std::string path_;
-  bool is_supported_ = false, is_resumable_ = false;
+  bool is_supported_ = false, is_resumable_ = false, has_epochs_ = false;
   std::uint64_t catalog_index_ = 0;
   std::uint64_t opened_ms_ = 0;  // by the node's clock
   Clock::time_point opened_ = Clock::now();

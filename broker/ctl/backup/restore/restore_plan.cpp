@@ -29,18 +29,8 @@ std::string vhost_of_row(std::string_view kind, const json::value& row) {
   return text_at(row, kind == "vhosts" ? "name" : "vhost");
 }
 
-std::string target_vhost_of(const Selection& selection) {
-  return selection.to_vhost.value_or(json_util::declarable_vhost(selection.vhost.value_or("")));
-}
-
 bool is_operator_policy_row(const json::value& row) {
   return text_at(row, "component") == "operator_policy";
-}
-
-bool has_stream(const json::value& topic, std::string_view stream) {
-  const json::array& partitions = items_at(topic, "partitions");
-  return partitions.empty() ? text_at(topic, "name") == stream
-                            : std::ranges::count(partitions, json::value(stream)) > 0;
 }
 
 // Without their vhost, so that those of two vhosts can be compared.
@@ -75,9 +65,10 @@ class Planner {
     for (const auto& section : present.get_object())
       for (const json::value& row : items_of(section.value()))
         present_.insert(identity_of(section.key(), row));
-    for (const json::value& row : items_at(present, "warren_topics"))
-      if (!at(row, "partitions").is_null())
-        super_streams_.insert(identity_of("warren_topics", row));
+    for (const json::value& row : items_at(present, "warren_topics")) {
+      const std::string identity = identity_of("warren_topics", row);
+      if (!at(row, "partitions").is_null()) super_streams_[identity] = text_at(row, "id");
+    }
     for (const json::value& row : items_at(present, "vhosts"))
       if (json_util::count_at(row, "queue_id")) retaining_.insert(text_at(row, "name"));
     const std::vector<json::object> known = policies_in(saved, *selection.vhost);
@@ -92,6 +83,9 @@ class Planner {
       vhosts_.insert(text_at(row, "name"));
     if (selection_.vhost && !vhosts_.contains(*selection_.vhost))
       return failure(fmt::format("the backup has no virtual host '{}'", *selection_.vhost));
+    if (selection_.queue) queues_ = {*selection_.queue};
+    if (selection_.topic)
+      queues_ = streams_of(topic_row(saved_, *selection_.vhost, *selection_.topic));
     find_hashed_queues();
     // With --queue, the bindings decide which exchanges are needed.
     for (const std::string_view kind :
@@ -100,9 +94,7 @@ class Planner {
       for (const json::value& row : items_at(saved_, kind))
         if (row.is_object() && is_selected(kind, row))
           add(kind == "deleted_queues" ? "queues" : kind, row.get_object());
-    if (selection_.queue && plan_.destinations.empty())
-      return failure(fmt::format("the backup has no queue '{}' in virtual host '{}'",
-                                 *selection_.queue, *selection_.vhost));
+    if (selection_.is_within_vhost() && plan_.destinations.empty()) return failure(missing_text());
     plan_cluster_name();
     plan_.enables_event_exchange = !selection_.vhost && flag_at(saved_, "event_exchange");
     return std::move(plan_);
@@ -110,6 +102,15 @@ class Planner {
 
  private:
   using Name = std::pair<std::string, std::string>;  // with its vhost first
+
+  std::string missing_text() const {
+    const std::string& name = selection_.topic ? *selection_.topic : *selection_.queue;
+    const bool is_topic =
+        selection_.queue && topic_row(saved_, *selection_.vhost, name).is_object();
+    return fmt::format("the backup has no {} '{}' in virtual host '{}'{}",
+                       selection_.topic ? "topic" : "queue", name, *selection_.vhost,
+                       is_topic ? ", but a topic of that name: use --topic" : "");
+  }
 
   // An exchange link's upstream queue is named after the link's cluster and vhost. Nothing else
   // needs the old name, so a cluster without links keeps its own.
@@ -168,15 +169,32 @@ class Planner {
     if (vhost != *selection_.vhost) return false;
     // A permission that an existing vhost lacks may have been revoked since the backup.
     if (kind.ends_with("permissions") && !plan_.definitions.contains("vhosts")) return false;
-    if (!selection_.queue)
+    if (!selection_.is_within_vhost())
       return !kind.ends_with("permissions") ||
              present_.contains(identity_of("users", json::object{{"name", at(row, "user")}}));
+    if (kind == "vhosts" || (kind == "queues" && queues_.contains(name))) return true;
+    if (kind == "exchanges" && sources_.contains(name)) return true;
+    if (selection_.topic) return belongs_to_topic(kind, row);
     if (kind == "bindings")
       return recreates_queue() && text_at(row, "destination_type") == "queue" &&
              text_at(row, "destination") == *selection_.queue;
-    if (kind == "warren_topics") return recreates_queue() && has_stream(row, *selection_.queue);
-    if (kind == "exchanges") return sources_.contains(name);
-    return kind == "vhosts" || (kind == "queues" && name == *selection_.queue);
+    return kind == "warren_topics" && recreates_queue() &&
+           streams_of(row).contains(*selection_.queue);
+  }
+
+  // A binding comes back with its destination. In another vhost, only the topic's own ones do.
+  bool belongs_to_topic(std::string_view kind, const json::value& row) const {
+    const std::string& topic = *selection_.topic;
+    const bool is_super_stream = !queues_.contains(topic);
+    if (kind == "warren_topics" || (kind == "exchanges" && is_super_stream))
+      return text_at(row, "name") == topic;
+    const std::string vhost = target_vhost_of(selection_), to = text_at(row, "destination");
+    if (kind != "bindings" || (vhost != *selection_.vhost && text_at(row, "source") != topic))
+      return false;
+    const bool is_to_queue = text_at(row, "destination_type") == "queue";
+    return (is_to_queue ? queues_.contains(to) : is_super_stream && to == topic) &&
+           !present_.contains(identity_of(is_to_queue ? "queues" : "exchanges",
+                                          json::object{{"vhost", vhost}, {"name", to}}));
   }
 
   // A copy under another name must not receive the original's traffic.
@@ -222,14 +240,15 @@ class Planner {
   void add_destination(std::string_view kind, const json::object& row, bool exists,
                        const TopicLimit& topic_limit) {
     const auto id = json_util::count_at(row, "queue_id");
-    if (!id || row.contains("not_saved") || (kind == "vhosts" && selection_.queue)) return;
+    if (!id || row.contains("not_saved") || (kind == "vhosts" && selection_.is_within_vhost()))
+      return;
     const std::string name = text_at(row, "name");
     if (kind == "vhosts" && retaining_.contains(name))
       return plan_.warnings.push_back(fmt::format(
           "the retained messages of virtual host '{}' are not restored, because it has its own",
           name));
     if (kind == "exchanges" && exists) {
-      if (selection_.queue) return;
+      if (selection_.is_within_vhost()) return;
       return plan_.warnings.push_back(
           fmt::format("the history of exchange '{}' is not restored, because it exists", name));
     }
@@ -243,6 +262,7 @@ class Planner {
     to.is_secondary = !is_new;
     if (text_at(row, "type") == "stream") to.stream_arguments = json_util::member(row, "arguments");
     to.topic_limit = topic_limit;
+    to.leader_epochs = items_at(row, "leader_epochs");
     plan_.destinations[*id] = std::move(to);
     plan_.groups.insert(integer_at(row, "group"));
   }
@@ -283,6 +303,12 @@ class Planner {
     const std::string identity = identity_of(kind, row);
     bool exists = kind != "bindings" && present_.contains(identity);
     add_destination(kind, row, exists, topic_limit);
+    if (const auto other = super_streams_.find(identity);
+        other != super_streams_.end() && other->second != text_at(row, "id") && !selection_.topic)
+      plan_.warnings.push_back(
+          fmt::format("topic '{0}' has been created again, and keeps its new settings. 'warrenctl "
+                      "restore --topic {0}' replaces it",
+                      text_at(row, "name")));
     if (kind == "warren_topics" && !items_at(row, "partitions").empty() &&
         (!exists || super_streams_.contains(identity)))
       exists = !adapt_partitions(row, exists);
@@ -298,13 +324,14 @@ class Planner {
   const json::value& saved_;
   const Selection& selection_;
   const TopicLimits saved_limits_;
-  const std::string present_name_;            // of the target cluster
-  std::set<std::string> present_, declared_;  // identities
-  std::set<std::string> super_streams_;       // the identities of those that the target has
-  std::set<std::string> vhosts_, sources_;    // names
-  std::set<std::string> retaining_;           // the target's vhosts that have a retained store
-  std::set<Name> hashing_;                    // the backup's exchanges that use hash ids
-  std::map<Name, std::int64_t> saved_ids_;    // of the backup's queues
+  const std::string present_name_;                    // of the target cluster
+  std::set<std::string> present_, declared_;          // identities
+  std::map<std::string, std::string> super_streams_;  // the target's: their ids, by identity
+  std::set<std::string> queues_;                      // the names that --queue or --topic selects
+  std::set<std::string> vhosts_, sources_;            // names
+  std::set<std::string> retaining_;         // the target's vhosts that have a retained store
+  std::set<Name> hashing_;                  // the backup's exchanges that use hash ids
+  std::map<Name, std::int64_t> saved_ids_;  // of the backup's queues
   std::map<std::tuple<std::string, std::string, bool>, std::size_t> targets_;
   RestorePlan plan_;
 };
@@ -314,6 +341,39 @@ class Planner {
 Checked<RestorePlan> plan_restore(const json::value& saved, const json::value& present,
                                   const Selection& selection) {
   return Planner(saved, present, selection).run();
+}
+
+std::string target_vhost_of(const Selection& selection) {
+  return selection.to_vhost.value_or(json_util::declarable_vhost(selection.vhost.value_or("")));
+}
+
+json::value topic_row(const json::value& definitions, const std::string& vhost,
+                      const std::string& name) {
+  for (const json::value& row : items_at(definitions, "warren_topics"))
+    if (text_at(row, "vhost") == vhost && text_at(row, "name") == name) return row;
+  return nullptr;
+}
+
+std::set<std::string> streams_of(const json::value& topic) {
+  std::set<std::string> names;
+  for (const json::value& name : items_at(topic, "partitions"))
+    if (name.is_string() && name != "") names.emplace(name.get_string());
+  if (names.empty() && topic.is_object()) names.insert(text_at(topic, "name"));
+  return names;
+}
+
+void remove_topic(const Selection& selection, json::value& present) {
+  const std::string vhost = target_vhost_of(selection);
+  const std::set<std::string> streams = streams_of(topic_row(present, vhost, *selection.topic));
+  for (const std::string_view kind : {"warren_topics", "exchanges", "queues"}) {
+    json::array kept;
+    for (const json::value& row : items_at(present, kind)) {
+      const std::string name = text_at(row, "name");
+      const bool is_part = kind == "queues" ? streams.contains(name) : name == *selection.topic;
+      if (!is_part || text_at(row, "vhost") != vhost) kept.push_back(row);
+    }
+    if (present.is_object()) present.get_object()[kind] = std::move(kept);
+  }
 }
 
 StartingPoint starting_point_of(const json::value& present, const Selection& selection) {

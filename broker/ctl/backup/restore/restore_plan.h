@@ -17,8 +17,11 @@ namespace warren::ctl::backup {
 
 // Without a vhost, everything is selected.
 struct Selection {
-  std::optional<std::string> vhost, queue, to_vhost, to_queue;
+  std::optional<std::string> vhost, queue, to_vhost, to_queue, topic;
+
+  bool is_within_vhost() const { return queue || topic; }
 };
+std::string target_vhost_of(const Selection& selection);
 
 struct Destination {
   std::string vhost, name;
@@ -30,6 +33,7 @@ struct Destination {
   bool is_secondary = false;              // an earlier destination has the same target
   boost::json::value stream_arguments{};  // in the backup; null unless it was a stream
   TopicLimit topic_limit{};               // in the backup
+  boost::json::array leader_epochs{};     // in the backup
 };
 
 struct RestorePlan {
@@ -48,6 +52,13 @@ struct RestorePlan {
 // changes nothing that the target's definitions, `present`, already have.
 Checked<RestorePlan> plan_restore(const boost::json::value& saved,
                                   const boost::json::value& present, const Selection& selection);
+
+// A topic's row in an export of definitions, or null, and the names of its streams.
+boost::json::value topic_row(const boost::json::value& definitions, const std::string& vhost,
+                             const std::string& name);
+std::set<std::string> streams_of(const boost::json::value& topic);
+// Removes the selected topic, with its exchange and its streams.
+void remove_topic(const Selection& selection, boost::json::value& present);
 
 // What a later run of a restore must know of the target as the first run found it.
 struct StartingPoint {

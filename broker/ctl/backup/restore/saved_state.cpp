@@ -84,7 +84,7 @@ Checked<std::vector<std::string>> restore_saved_state(const Options& options, co
   StateScope scope{plan, selection};
   std::vector<Omission> lacking = omissions_of(*manifest);
   std::erase_if(lacking, [&](const Omission& one) {
-    return one.queue_id == 0 ? selection.queue.has_value()
+    return one.queue_id == 0 ? selection.is_within_vhost()
                              : !plan.destinations.contains(one.queue_id);
   });
   for (const Omission& one : lacking)
@@ -99,7 +99,8 @@ Checked<std::vector<std::string>> restore_saved_state(const Options& options, co
   // In a vhost that has kept running, a session without a record has ended since the backup, and
   // its will was sent or cancelled.
   const bool is_source = at(*cluster, "cluster_id") == json_util::member(*manifest, "cluster_id");
-  scope.has_vhost_state = !selection.queue && (!is_source || plan.definitions.contains("vhosts"));
+  scope.has_vhost_state =
+      !selection.is_within_vhost() && (!is_source || plan.definitions.contains("vhosts"));
   auto reader = folder.records<queue::SavedState>(name, manifest->at("state"));
   if (!reader) return std::unexpected(reader.error());
   if (at(*cluster, "has_saved_state") != true) {

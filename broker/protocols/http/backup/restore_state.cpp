@@ -9,6 +9,7 @@
 
 #include "broker/catalog/backup_parameters.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/topics/leader_epochs.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/backup/backup.h"
 #include "broker/protocols/http/body.h"
@@ -45,6 +46,7 @@ awaitable<Response> get_restore_journal(Context& context, Request request) {
       200,
       json::object{{"journal", journal != nullptr ? json_util::parsed(journal->value) : nullptr},
                    {"resumable", catalog->allows(catalog::restore_positions_level)},
+                   {"has_epochs", catalog->allows(catalog::leader_epochs_level)},
                    {"catalog_index", catalog->index().value},
                    {"now_ms", runtime::wall_ms_now()}}};
 }

@@ -188,6 +188,11 @@ class Export {
     if (!with_ids_ || queue == nullptr) return row;
     row["queue_id"] = queue->id.value;
     row["group"] = queue->group.value;
+    if (const catalog::StreamEpochs* epochs = catalog_.topics().epochs.streams.find(queue->id)) {
+      json::array& starts = row["leader_epochs"].emplace_array();
+      for (const auto& [epoch, offset] : epochs->starts)
+        starts.emplace_back(json::object{{"epoch", epoch}, {"offset", offset.value}});
+    }
     return row;
   }
 

@@ -67,6 +67,19 @@ TEST_F(SequencedProducersTest, KnowTheOffsetsOfFiveBatchesAndThatOlderOnesAreSto
   EXPECT_EQ(send(batch({7, 0, 50}, 11)), refused(gap));
 }
 
+TEST_F(SequencedProducersTest, ResumeOnceAfterATruncation) {
+  const auto send_truncated = [this](BatchHeader header) {
+    header.truncated_at = 110;
+    return send(BatchHeader::decode(header.encode()).value());
+  };
+  ASSERT_EQ(send(batch({7, 0, 0})), stored);
+  EXPECT_EQ(send_truncated(batch({7, 0, 0})), repeat_of(100));
+  EXPECT_EQ(send_truncated(batch({7, 0, 50})), refused(unknown_producer));
+  EXPECT_EQ(send_truncated(resuming({7, 0, 50})), stored);
+  EXPECT_EQ(send_truncated(batch({7, 0, 20})), refused(gap)) << "a lost batch is no duplicate";
+  EXPECT_EQ(send_truncated(resuming({7, 0, 70})), refused(gap));
+}
+
 TEST_F(SequencedProducersTest, StartAgainAtZeroWithAHigherEpoch) {
   send(batch({7, 1, 0}));
   EXPECT_EQ(send(batch({7, 2, 10})), refused(gap));

@@ -19,6 +19,7 @@ inline constexpr Milliseconds busy_fetch_patience{200}, idle_fetch_patience{2000
 struct FetchPosition {
   Ordinal offset;
   std::uint32_t max_bytes = 0;
+  std::int32_t client_epoch = -1;
 
   bool operator==(const FetchPosition&) const = default;
 };

@@ -16,7 +16,7 @@ bool has_negative_offset(const FetchPosition& position) {
 
 bool is_same_source(const PartitionState& one, const PartitionState& other) {
   return one.stream == other.stream && one.group == other.group && one.error == other.error &&
-         one.is_paused == other.is_paused;
+         one.is_paused == other.is_paused && one.epochs == other.epochs;
 }
 
 }  // namespace
@@ -24,7 +24,9 @@ bool is_same_source(const PartitionState& one, const PartitionState& other) {
 void FetchSession::update(const FetchRequest& request) {
   const FetchSet::Changes changes = set_.update(request);
   if (changes.has_new_slots || std::ranges::any_of(changes.moved, [this](std::size_t slot) {
-        return has_negative_offset(set_.positions()[slot]);
+        const FetchPosition& position = set_.positions()[slot];
+        return !is_intact_ || has_negative_offset(position) ||
+               is_fenced(states_[slot], position.client_epoch);
       }))
     is_intact_ = false;
   if (!is_intact_) return wait_.reset();
@@ -52,7 +54,9 @@ PartitionStates FetchSession::find_streams() const {
     const std::string* name = member->topic;
     const auto topic = catalog::find_topic(context_.catalog(), context_.vhost(), *name);
     for (; member != set_.members().end() && member->topic == name; ++member) {
-      states.push_back(partition_state_of(topic ? topic->partition(member->index) : nullptr));
+      states.push_back(partition_state_of(context_.catalog(),
+                                          topic ? topic->partition(member->index) : nullptr,
+                                          set_.positions()[states.size()].client_epoch));
       if (!states.back().stream) states.back().missing_from = *name;
     }
   }

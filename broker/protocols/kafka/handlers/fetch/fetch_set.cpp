@@ -11,7 +11,7 @@ constexpr std::size_t fetched_partition_bytes = 256, fetched_topic_bytes = 128;
 
 FetchPosition fetch_position_of(const FetchRequest::Partition& asked) {
   return {Ordinal(static_cast<std::uint64_t>(asked.offset)),
-          static_cast<std::uint32_t>(std::max(asked.max_bytes, 0))};
+          static_cast<std::uint32_t>(std::max(asked.max_bytes, 0)), asked.current_leader_epoch};
 }
 
 }  // namespace

@@ -11,7 +11,6 @@
 #include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
 #include "broker/protocols/kafka/handlers/fetch/time_search.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
-#include "broker/protocols/kafka/leader_epoch.h"
 #include "broker/runtime/log.h"
 
 namespace warren::kafka {
@@ -23,9 +22,10 @@ constexpr std::size_t max_time_searches = 16;
 // The client repeats the request for the partitions that were not searched by then.
 constexpr Milliseconds longest_time_search{10'000};
 
-void set_listed_offset(ListOffsetsResponse::Partition& out, Ordinal offset) {
+void set_listed_offset(ListOffsetsResponse::Partition& out, Ordinal offset,
+                       const catalog::LeaderEpochs& epochs) {
   out.offset = static_cast<std::int64_t>(offset.value);
-  out.leader_epoch = leader_epoch;
+  out.leader_epoch = epochs.at(offset);
 }
 
 // Owns a connection's current ListOffsets from when the extents are known.
@@ -42,6 +42,7 @@ class OffsetLister final : public ConnectionPart {
     QueueId stream;
     Ordinal first, from;
     std::uint64_t timestamp_ms = 0;
+    catalog::LeaderEpochs epochs;
   };
 
   void answer_or_ask(std::int64_t time, const PartitionState& state,
@@ -79,8 +80,9 @@ void OffsetLister::answer_or_ask(std::int64_t time, const PartitionState& state,
   out.error = state.error;
   if (state.has_failed()) return;
   const service::LogExtent& extent = *state.extent;
-  if (time == ListOffsetsRequest::latest) return set_listed_offset(out, extent.end);
-  if (time == ListOffsetsRequest::earliest) return set_listed_offset(out, extent.first);
+  if (time == ListOffsetsRequest::latest) return set_listed_offset(out, extent.end, state.epochs);
+  if (time == ListOffsetsRequest::earliest)
+    return set_listed_offset(out, extent.first, state.epochs);
   const bool wants_highest = time == ListOffsetsRequest::highest_timestamp && call_->version() >= 7;
   if (time < 0 && !wants_highest) {
     out.error = ErrorCode::unsupported_version;
@@ -92,8 +94,8 @@ void OffsetLister::answer_or_ask(std::int64_t time, const PartitionState& state,
   if (wanted > highest) return;
   out.error = partition_unavailable;
   // The highest timestamp may be that of a deleted record in the oldest batch, as in Kafka.
-  questions_.push_back(
-      {&out, state.stream, extent.first, wants_highest ? Ordinal() : extent.first, wanted});
+  questions_.push_back({&out, state.stream, extent.first, wants_highest ? Ordinal() : extent.first,
+                        wanted, state.epochs});
 }
 
 void OffsetLister::search_more() {
@@ -123,7 +125,7 @@ void OffsetLister::on_found(std::size_t index, const Result<TimeSearch::Found>& 
                          context_.client.name(), found.error().text);
   }
   if (found && *found) {
-    set_listed_offset(out, std::max((*found)->offset, question.first));
+    set_listed_offset(out, std::max((*found)->offset, question.first), question.epochs);
     out.timestamp_ms = static_cast<std::int64_t>((*found)->timestamp_ms);
   }
   searches_.erase(index);

@@ -1,6 +1,5 @@
-// OffsetForLeaderEpoch. Committed records are never truncated, so a partition has one epoch, which
-// ends where the partition does. The end is confirmed by a quorum: a lower one would make a
-// consumer go back.
+// OffsetForLeaderEpoch. The current epoch ends where the partition does. That end is confirmed by a
+// quorum: a lower one would make a consumer go back.
 #include "broker/protocols/kafka/codec/messages/offset_for_leader_epoch.h"
 
 #include <utility>
@@ -8,7 +7,6 @@
 #include "broker/protocols/kafka/handlers/fetch/extent_query.h"
 #include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
-#include "broker/protocols/kafka/leader_epoch.h"
 
 namespace warren::kafka {
 
@@ -22,9 +20,10 @@ OffsetForLeaderEpochResponse epoch_ends(const OffsetForLeaderEpochRequest& reque
     auto& partitions = response.topics.emplace_back(topic.name).partitions;
     for (const OffsetForLeaderEpochRequest::Partition& asked : topic.partitions) {
       auto& out = partitions.emplace_back(state->error, asked.index);
-      if (!state->has_failed() && asked.leader_epoch >= leader_epoch) {
-        out.leader_epoch = leader_epoch;
-        out.end_offset = static_cast<std::int64_t>(state->extent->end.value);
+      if (!state->has_failed() && asked.leader_epoch >= 0) {
+        const auto [epoch, end] = state->epochs.end_of(asked.leader_epoch);
+        out.leader_epoch = epoch;
+        out.end_offset = static_cast<std::int64_t>(end.value_or(state->extent->end).value);
       }
       ++state;
     }

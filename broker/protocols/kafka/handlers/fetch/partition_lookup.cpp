@@ -14,6 +14,18 @@ PartitionState partition_state_of(const catalog::QueueInfo* stream) {
   return {.stream = stream->id, .group = stream->group, .is_paused = bool(stream->pause)};
 }
 
+PartitionState partition_state_of(const catalog::Snapshot& catalog,
+                                  const catalog::QueueInfo* stream, std::int32_t client_epoch) {
+  PartitionState state = partition_state_of(stream);
+  if (stream == nullptr) return state;
+  state.epochs = {catalog, stream->id};
+  if (catalog::awaits_epoch(catalog, *stream))
+    state.error = partition_unavailable;
+  else if (is_fenced(state, client_epoch))
+    state.error = ErrorCode::fenced_leader_epoch;
+  return state;
+}
+
 bool admits_partitions(ConnectionContext& context, std::size_t count) {
   constexpr std::size_t limit = 100'000;
   if (count > limit)
@@ -53,6 +65,9 @@ void recheck_partitions(ConnectionContext& context, PartitionStates& states) {
       state.error = ErrorCode::unknown_topic_or_partition;
       continue;
     }
+    if (catalog::awaits_epoch(catalog, *stream) ||
+        state.epochs != catalog::LeaderEpochs(catalog, stream->id))
+      state.error = partition_unavailable;
     state.is_paused = bool(stream->pause);
     if (is_undecided) continue;
     const auto readable = login.attempt(

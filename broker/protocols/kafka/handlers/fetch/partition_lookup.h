@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <optional>
 
@@ -14,12 +15,19 @@ namespace warren::kafka {
 
 // `stream` is null if there is no such partition.
 PartitionState partition_state_of(const catalog::QueueInfo* stream);
+// The same for a client that relies on offsets, and has last heard of `client_epoch` (-1: none).
+PartitionState partition_state_of(const catalog::Snapshot& catalog,
+                                  const catalog::QueueInfo* stream, std::int32_t client_epoch);
+
+inline bool is_fenced(const PartitionState& state, std::int32_t client_epoch) {
+  return client_epoch >= 0 && client_epoch < state.epochs.current();
+}
 
 // Returns false, and fails the connection, if a request names more than 100,000 partitions.
 bool admits_partitions(ConnectionContext& context, std::size_t count);
 
-// Each of `topics` has a name, and partitions with an index. Returns nothing if the connection has
-// failed because there are too many.
+// Each of `topics` has a name, and partitions with an index and an epoch. Returns nothing if the
+// connection has failed because there are too many.
 std::optional<PartitionStates> find_partitions(ConnectionContext& context, const auto& topics) {
   std::size_t count = 0;
   for (const auto& asked : topics)
@@ -30,7 +38,9 @@ std::optional<PartitionStates> find_partitions(ConnectionContext& context, const
   for (const auto& asked : topics) {
     const auto topic = catalog::find_topic(context.catalog(), context.vhost(), asked.name);
     for (const auto& partition : asked.partitions) {
-      states.push_back(partition_state_of(topic ? topic->partition(partition.index) : nullptr));
+      states.push_back(partition_state_of(context.catalog(),
+                                          topic ? topic->partition(partition.index) : nullptr,
+                                          partition.current_leader_epoch));
       if (!states.back().stream) states.back().missing_from = asked.name;
     }
   }
@@ -43,8 +53,8 @@ std::optional<PartitionStates> find_partitions(ConnectionContext& context, const
 void check_readable(ConnectionContext& context, PartitionStates states,
                     std::function<void(PartitionStates)> then);
 
-// Applies a newer catalog: deletions, pauses and revoked permissions. A partition stays readable
-// while its authorizer has not decided.
+// Applies a newer catalog: deletions, restores, pauses and revoked permissions. A partition stays
+// readable while its authorizer has not decided.
 void recheck_partitions(ConnectionContext& context, PartitionStates& states);
 
 }  // namespace warren::kafka

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/protocols/kafka/leader_epoch.h"
 #include "broker/records/kafka/batch_writer.h"
 
 namespace warren::kafka {
@@ -41,9 +40,9 @@ class StoredPieceBody final : public LargeBody {
 
 }  // namespace
 
-std::string gap_batch(Ordinal end) {
+std::string gap_batch(Ordinal end, const catalog::LeaderEpochs& epochs) {
   return records::kafka::BatchWriter({.base_offset = static_cast<std::int64_t>(end.value - 1),
-                                      .leader_epoch = leader_epoch})
+                                      .leader_epoch = epochs.at(Ordinal(end.value - 1))})
       .finish();
 }
 
@@ -121,15 +120,17 @@ void PartitionReader::add_stored(const service::LogItem& item, const std::vector
                          ? BodyPiece{{}, BodyPiece::Stored{item.parts[i], 0, item.parts[i].size}}
                          : BodyPiece{parts[i]});
   pieces.push_back({Bytes(item.content.owner, item.content.body)});
-  add_batch(row.offset, row.size, pieces);
+  add_batch(row.offset, row.end(), row.size, pieces);
   outcome_.records +=
       std::min<std::uint64_t>(row.stored_records(), row.end().value - task_.from.value);
 }
 
 // The pieces are a whole batch of the page's next item, or begin with that item.
-void PartitionReader::add_batch(Ordinal offset, std::size_t bytes,
+void PartitionReader::add_batch(Ordinal offset, Ordinal end, std::size_t bytes,
                                 const std::vector<BodyPiece>& pieces) {
-  const auto prefix = records::kafka::placed_prefix(offset.value, bytes, leader_epoch);
+  // Converted rows may span two epochs. The older one would make their reader go back.
+  const std::int32_t epoch = task_.epochs.at(Ordinal(end.value - 1));
+  const auto prefix = records::kafka::placed_prefix(offset.value, bytes, epoch);
   outcome_.batches.append(std::string_view(prefix.data(), prefix.size()));
   std::size_t replaced = prefix.size();
   std::shared_ptr<const void> hold;
@@ -197,7 +198,7 @@ void PartitionReader::on_converted(Result<std::vector<service::ConvertedBatch>> 
       pieces.push_back({std::move(piece)});
     if (first.row.size > service::largest_kept_body)
       service::refer_to_parts(pieces, parts_, first.parts);
-    add_batch(batch.offset, batch.bytes, pieces);
+    add_batch(batch.offset, batch.end, batch.bytes, pieces);
   }
   taken_ += rows;
   if (batches->back().end < page_.items[taken_ - 1].row.end()) return finish();

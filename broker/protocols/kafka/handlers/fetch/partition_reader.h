@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/catalog/topics/leader_epochs.h"
 #include "broker/protocols/kafka/codec/pieces.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/log/converter.h"
@@ -21,7 +22,7 @@
 namespace warren::kafka {
 
 // A batch without records that moves a consumer to `end`. REQUIRES: `end` is not 0.
-std::string gap_batch(Ordinal end);
+std::string gap_batch(Ordinal end, const catalog::LeaderEpochs& epochs);
 
 class PartitionReader {
  public:
@@ -43,6 +44,7 @@ class PartitionReader {
     bool is_exact = false;         // `stored_bytes` ends with a row, so it may take several pages
     bool may_exceed = false;       // the first batch is kept even if it is too large
     bool is_compacted = false;     // as in LogExtent
+    catalog::LeaderEpochs epochs{};
   };
   struct Outcome {
     Pieces batches;
@@ -67,7 +69,8 @@ class PartitionReader {
   void go_on();
   bool fits(std::size_t bytes) const;
   void add_stored(const service::LogItem& item, const std::vector<Bytes>& parts);
-  void add_batch(Ordinal offset, std::size_t bytes, const std::vector<service::BodyPiece>& pieces);
+  void add_batch(Ordinal offset, Ordinal end, std::size_t bytes,
+                 const std::vector<service::BodyPiece>& pieces);
   void load_parts();
   void on_parts(Result<service::PartLoader::Parts> parts);
   void convert(std::vector<service::StoredRow> rows);

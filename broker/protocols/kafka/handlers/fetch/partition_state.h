@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/catalog/topics/leader_epochs.h"
 #include "broker/protocols/kafka/codec/error_code.h"
 #include "broker/queue_group/reads/log_survey.h"
 
@@ -21,6 +22,7 @@ struct PartitionState {
   bool is_paused = false;  // according to this node's catalog
   std::optional<queue_group::LogExtent> extent{};
   std::string_view missing_from{};  // without a stream: the topic's name in the request
+  catalog::LeaderEpochs epochs{};
 
   bool has_failed() const { return error != ErrorCode::none; }
 };

@@ -127,7 +127,8 @@ void PendingFetch::start_readers() {
                                       .max_bytes = std::min(position.max_bytes, max_bytes),
                                       .is_exact = share.is_exact,
                                       .may_exceed = readers_.empty(),
-                                      .is_compacted = state.extent->is_compacted});
+                                      .is_compacted = state.extent->is_compacted,
+                                      .epochs = state.epochs});
   }
 }
 
@@ -176,7 +177,7 @@ FetchResponse::Partition PendingFetch::describe(std::size_t slot) const {
     out.log_start_offset = static_cast<std::int64_t>(state.extent->first.value);
   }
   if (has_final_gap(state, positions_[slot].offset))
-    out.records.append(std::string_view(gap_batch(state.extent->end)));
+    out.records.append(std::string_view(gap_batch(state.extent->end, state.epochs)));
   return out;
 }
 

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/catalog/topics/leader_epochs.h"
 #include "broker/catalog/topics/topic_directory.h"
 #include "broker/protocols/kafka/groups/group_limits.h"
 #include "broker/protocols/kafka/handlers/topics/cluster_view.h"
@@ -131,6 +132,10 @@ void check_partitions(ConnectionContext& context, std::vector<PartitionAccess> p
                   : std::nullopt;
     const catalog::QueueInfo* stream = topic ? topic->partition(one.partition) : nullptr;
     if (stream != nullptr) one.stream = stream->id;
+    // A consumer must not take an offset that is yet to be restored for a missing one.
+    if (catalog::is_being_restored(context.catalog(), context.vhost(),
+                                   stream != nullptr ? stream->name : one.topic))
+      one.error = ErrorCode::coordinator_load_in_progress;
     permissions.push_back(stream != nullptr ? Permission{Right::read, stream->name}
                                             : Permission{Right::see_topic, one.topic});
   }
@@ -138,8 +143,9 @@ void check_partitions(ConnectionContext& context, std::vector<PartitionAccess> p
       context, permissions,
       [checked = std::move(partitions), then = std::move(then)](const Verdicts& verdicts) mutable {
         for (std::size_t i = 0; i < checked.size(); ++i) {
-          checked[i].error =
-              group_verdict_error(verdicts[i], ErrorCode::topic_authorization_failed);
+          if (verdicts[i] != Verdict::allowed)
+            checked[i].error =
+                group_verdict_error(verdicts[i], ErrorCode::topic_authorization_failed);
           if (checked[i].error == ErrorCode::none && !checked[i].stream)
             checked[i].error = ErrorCode::unknown_topic_or_partition;
         }

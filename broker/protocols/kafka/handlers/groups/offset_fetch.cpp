@@ -116,7 +116,9 @@ class OffsetFetch : public std::enable_shared_from_this<OffsetFetch> {
       for (OffsetFetchResponse::Topic& topic : groups_[i].topics)
         for (OffsetFetchResponse::Partition& partition : topic.partitions) {
           const ErrorCode error = (access++)->error;
-          if (error == ErrorCode::coordinator_not_available) groups_[i].error = error;
+          if (error == ErrorCode::coordinator_not_available ||
+              error == ErrorCode::coordinator_load_in_progress)
+            groups_[i].error = error;
           if (error == ErrorCode::topic_authorization_failed)
             partition = {.index = partition.index, .error = error};
         }

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/catalog/topics/leader_epochs.h"
 #include "broker/log/producers.h"
 #include "broker/records/kafka/batch_head.h"
 #include "broker/service/log/converter.h"
@@ -39,6 +40,12 @@ ProduceError permission_error(Verdict verdict) {
             "the write permission cannot be checked, because its server is unavailable"};
   return {ErrorCode::topic_authorization_failed,
           "the user has no write permission for the partition's stream"};
+}
+
+bool is_withheld(const catalog::Snapshot& catalog, QueueId id) {
+  const catalog::QueueInfo* stream =
+      catalog.topics().epochs.latest != 0 ? catalog.queue(id) : nullptr;
+  return stream != nullptr && catalog::awaits_epoch(catalog, *stream);
 }
 
 }  // namespace
@@ -139,6 +146,11 @@ bool ProduceQueue::try_to_send(PartitionWrite& write) {
     fail(request_of(unsent_), write, {ErrorCode::policy_violation, admitted->error().text});
     return true;
   }
+  if (is_withheld(client_.context().catalog(), write.target.stream)) {
+    fail(request_of(unsent_), write,
+         {ErrorCode::not_leader_or_follower, "the partition is being restored or recovered"});
+    return true;
+  }
   records::kafka::BatchVerdict verdict =
       write.verdict ? std::move(*write.verdict)
                     : records::kafka::check_record_batch(write.batch.view(), *write.rules);
@@ -156,9 +168,12 @@ void ProduceQueue::send(PartitionWrite& write, records::kafka::CheckedBatch chec
   const auth::Identity& user = client_.login().user();
   header.user = user.name;
   header.may_impersonate = user.has_tag("impersonator");
-  if (header.sequence)
+  if (header.sequence) {
+    const catalog::LeaderEpochs epochs(client_.context().catalog(), write.target.stream);
+    header.truncated_at = epochs.starts().back().offset.value;
     header.is_resuming = failed_.on_sending(write.target.stream, *header.sequence,
                                             client_.context().reactor().now());
+  }
   const auto bytes = std::make_shared<const ProducedBytes>(
       ProducedBytes{checked.rewritten.empty() ? write.batch : Bytes(std::move(checked.rewritten)),
                     header.encode()});

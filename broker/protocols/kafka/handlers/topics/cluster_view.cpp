@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "broker/catalog/topics/topic_directory.h"
-#include "broker/protocols/kafka/leader_epoch.h"
 #include "broker/routing/hash.h"
 #include "broker/service/log/log.h"
 
@@ -56,10 +55,8 @@ std::int32_t ClusterView::controller() const {
   return broker_id(self_);
 }
 
-// The epoch is constant, because committed records are never truncated. A group's term would go
-// back when a stream moves or is restored, and clients ignore metadata with an older epoch.
 MetadataResponse::Partition ClusterView::partition_in(GroupId group, NodeId leader) const {
-  MetadataResponse::Partition partition{.leader_epoch = leader_epoch};
+  MetadataResponse::Partition partition;
   if (!may_lead(leader)) leader = NodeId();
   if (const catalog::GroupInfo* placed = catalog_.group(group))
     for (const catalog::MemberAssignment& member : placed->desired) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "broker/catalog/placement.h"
+#include "broker/catalog/topics/leader_epochs.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
 #include "broker/protocols/kafka/handlers/topics/cluster_view.h"
 #include "broker/protocols/kafka/handlers/topics/topic_changes.h"
@@ -99,6 +100,10 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
     for (std::size_t i = 0; i < rows_.size(); ++i) {
       if (verdicts[i] == Verdict::denied) rows_[i].error = ErrorCode::topic_authorization_failed;
       if (verdicts[i] == Verdict::unavailable) rows_[i].error = ErrorCode::leader_not_available;
+      if (rows_[i].error == ErrorCode::none &&
+          catalog::is_being_restored(context().catalog(), context().vhost(),
+                                     rows_[i].name.value_or("")))
+        rows_[i].error = ErrorCode::leader_not_available;
     }
     if (!lists_all_ && call_.request().allows_creation &&
         context().settings.kafka_auto_create_topics)
@@ -193,6 +198,7 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
         const auto [placed, is_new] = placements_.try_emplace(stream->group);
         if (is_new) placed->second = view.partition_in(stream->group, leaders_[stream->group]);
         partition = placed->second;
+        partition.leader_epoch = catalog::announced_epoch(context().catalog(), stream->id);
       }
       partition.index = number;
     }

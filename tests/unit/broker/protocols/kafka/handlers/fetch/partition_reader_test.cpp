@@ -160,7 +160,7 @@ TEST_F(PartitionReading, ASmallRowInPartsNeedsNoHold) {
 }
 
 TEST_F(PartitionReading, TheBatchForAGapEndsAtTheHighWatermark) {
-  const auto head = records::kafka::BatchHead::decode(gap_batch(Ordinal(1ull << 40))).value();
+  const auto head = records::kafka::BatchHead::decode(gap_batch(Ordinal(1ull << 40), {})).value();
   EXPECT_EQ(head.base_offset + head.last_offset_delta + 1, std::int64_t{1} << 40);
   EXPECT_EQ(head.records, 0);
 }

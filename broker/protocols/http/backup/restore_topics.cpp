@@ -1,0 +1,112 @@
+// The endpoints with which `warrenctl restore` keeps Kafka's clients away from the topics that it
+// writes, and raises their leader epochs. docs/internals/decisions/0063-leader-epochs.md.
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/catalog/arguments.h"
+#include "broker/catalog/backup_parameters.h"
+#include "broker/catalog/topics/leader_epochs.h"
+#include "broker/catalog/topics/topic_directory.h"
+#include "broker/json/fields.h"
+#include "broker/protocols/http/backup/backup.h"
+#include "broker/protocols/http/body.h"
+#include "broker/protocols/http/catalog_change.h"
+#include "broker/protocols/http/routes.h"
+#include "broker/protocols/http/warning.h"
+#include "broker/runtime/system_clock.h"
+#include "broker/service/log/epoch_starts.h"
+#include "broker/service/reactor_context.h"
+
+namespace warren::http {
+
+namespace {
+
+namespace json = boost::json;
+using boost::asio::awaitable;
+
+constexpr std::size_t max_epoch_request_bytes = 2u << 20;
+
+std::expected<json::object, Response> epoch_request_of(const Context& context,
+                                                       const Request& request) {
+  if (auto refused = refuse_backup(context)) return std::unexpected(*std::move(refused));
+  if (!context.catalog()->allows(catalog::leader_epochs_level))
+    return std::unexpected(bad_request(needs_level));
+  if (request.body.size() > max_epoch_request_bytes)
+    return std::unexpected(bad_request("the request names too many streams"));
+  return members_of(request);
+}
+
+std::uint32_t epoch_number_at(json_util::ObjectView row, const char* member) {
+  return static_cast<std::uint32_t>(
+      std::clamp<std::int64_t>(json_util::integer_at(row, member), 0, INT32_MAX));
+}
+
+// The body has "names", each with a vhost and a name. "saved_epoch" begins a new epoch.
+awaitable<Response> lock_for_restore(Context& context, Request request) {
+  const auto body = epoch_request_of(context, request);
+  if (!body) co_return body.error();
+  catalog::LockForRestore command{.saved_epoch = epoch_number_at(*body, "saved_epoch")};
+  if (body->contains("saved_epoch")) command.time = Stamp(runtime::wall_ms_now());
+  for (const json::value& row : json_util::items_at(*body, "names"))
+    command.locks.push_back({json_util::text_at(row, "vhost"), json_util::text_at(row, "name"),
+                             catalog::restore_journal_prefix + request.at("key")});
+  co_return co_await answer_change(context, request, std::move(command));
+}
+
+// The body has the restore's "started_ms", and "names", each also with its "leader_epochs".
+awaitable<Response> start_restored_epochs(Context& context, Request request) {
+  const auto body = epoch_request_of(context, request);
+  if (!body) co_return body.error();
+  const auto node = context.service();
+  const Stamp time(json_util::count_at(*body, "started_ms").value_or(0));
+  std::vector<service::TruncatedStream> streams;
+  for (const json::value& row : json_util::items_at(*body, "names")) {
+    const catalog::QueueInfo* stream =
+        node->catalog().queue(json_util::text_at(row, "vhost"), json_util::text_at(row, "name"));
+    if (stream == nullptr || !catalog::is_stream(stream->arguments)) continue;
+    if (!catalog::is_being_restored(node->catalog(), stream->vhost, stream->name))
+      co_return bad_request("the restore was abandoned, or a later one has written to its streams");
+    std::vector<catalog::EpochStart> saved;
+    for (const json::value& start : json_util::items_at(row, "leader_epochs"))
+      saved.push_back({epoch_number_at(start, "epoch"),
+                       Ordinal(json_util::count_at(start, "offset").value_or(0))});
+    streams.push_back({{stream->id, time}, std::move(saved)});
+  }
+  co_return co_await answer_when_done([&](Done<void> done) {
+    service::start_epochs(node->log(), node->definitions(), std::move(streams), std::move(done));
+  });
+}
+
+// It names the topic by its id, so that a repeated request cannot delete the restored one.
+awaitable<Response> delete_replaced_topic(Context& context, Request request) {
+  if (auto refused = refuse_backup(context)) co_return *std::move(refused);
+  const auto id = catalog::parse_topic_id(request.at("id"));
+  const auto now = context.catalog();
+  const auto topic = id ? catalog::find_topic(*now, request.at("vhost"), *id) : std::nullopt;
+  if (!topic) co_return not_found();
+  if (!catalog::is_being_restored(*now, topic->vhost(), topic->name()))
+    co_return bad_request("no restore has locked this topic");
+  const auto streams = static_cast<std::uint32_t>(topic->streams().size());
+  co_return co_await answer_change(
+      context, request, catalog::DeleteTopic{topic->vhost(), topic->name(), *id, streams});
+}
+
+}  // namespace
+
+std::span<const Route> restore_topic_routes() {
+  static constexpr auto routes = std::to_array<Route>({
+      {"POST", "warren/backup/restore/journals/:key/locks", lock_for_restore,
+       Access::administrator},
+      {"POST", "warren/backup/restore/epochs", start_restored_epochs, Access::administrator},
+      {"DELETE", "warren/backup/restore/topics/:vhost/:id", delete_replaced_topic,
+       Access::administrator},
+  });
+  return routes;
+}
+
+}  // namespace warren::http
