@@ -11,8 +11,6 @@ namespace warren::catalog {
 
 namespace {
 
-// An epoch counts the seconds since 2026, so that a new cluster continues above an old one.
-constexpr std::uint64_t epoch_origin_seconds = 1'767'225'600;
 // A clock that is far ahead leaves room for later epochs.
 constexpr std::uint64_t highest_timed_epoch = INT32_MAX - (1u << 24);
 

@@ -13,6 +13,8 @@
 namespace warren::catalog {
 
 constexpr Level leader_epochs_level{5};
+// An epoch counts the seconds since 2026, so that a new cluster continues above an old one.
+inline constexpr std::uint64_t epoch_origin_seconds = 1'767'225'600;
 
 // The epochs of one stream. A value that may outlive its snapshot.
 class LeaderEpochs {

@@ -11,7 +11,8 @@ from confluent_kafka.admin import AdminClient
 from kafka_client import ERROR, NEVER, OFFSET_FETCH, THROTTLE, KafkaClient, by_topic, one_partition
 from kafka_cluster import KafkaCluster
 from kafka_peer import INT32, INT64, STRING, Api, Record
-from warren_cluster import CTL, wait_until
+from management import Management
+from warren_cluster import CTL, HTTP_OFFSET, wait_until
 
 EPOCH_END = Api(23, NEVER, [by_topic(("current", INT32, "0+", -1), ("epoch", INT32))],
                 [THROTTLE, ("topics", [("name", STRING), ("partitions", [
@@ -141,8 +142,28 @@ def test_an_unfinished_restore_keeps_clients_away(cluster, client, name, tmp_pat
     assert [one.value for one in client.read(name, 0, 0)] == [b"saved"]
 
 
+def test_messages_that_arrive_during_a_restore_belong_to_the_new_epoch(cluster, client, name):
+    client.create_topic(name)
+    first = epoch_end(client, name).epoch
+    for _ in range(5):
+        client.produce(name, 0, [b"saved"] * 3)
+    api, journal = Management(cluster.port(1) + HTTP_OFFSET), "warren/backup/restore/journals/test"
+    names = [{"vhost": "/", "name": f"{name}-0"}]
+    api.do("PUT", journal, {})
+    api.do("POST", f"{journal}/locks", {"names": names, "saved_epoch": 0})
+    with cluster.connect(1) as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        for _ in range(7):
+            channel.basic_publish(name, "0", b"new")
+    api.do("POST", "warren/backup/restore/epochs", {"names": names, "started_ms": 1})
+    api.do("DELETE", journal)
+    assert [epoch_end(client, name, first).end, epoch_end(client, name).end] == [15, 22]
+
+
 def test_the_epochs_rise_in_a_new_cluster_and_in_a_forced_recovery(cluster, client, name, tmp_path):
     client.create_topic(name)
+    first = epoch_end(client, name).epoch
     for _ in range(2):
         client.produce(name, 0, [b"saved"] * 2)
         back_up(cluster, tmp_path)
@@ -155,7 +176,7 @@ def test_the_epochs_rise_in_a_new_cluster_and_in_a_forced_recovery(cluster, clie
         with KafkaClient(second.kafka_address(1)) as other:
             restored = epoch_end(other, name).epoch
             assert restored > old
-            assert [epoch_end(other, name, epoch).end for epoch in (0, old)] == [2, 4]
+            assert [epoch_end(other, name, epoch).end for epoch in (first, old)] == [2, 4]
         second.kill(3)  # so that node 1 has the next record
         second.wait_for_leaders(1)
         with KafkaClient(second.kafka_address(1)) as other:
@@ -167,4 +188,4 @@ def test_the_epochs_rise_in_a_new_cluster_and_in_a_forced_recovery(cluster, clie
             wait_until(lambda: other.offer(name, 0, [b"new"], base_sequence=9, **producer)[0] == 0,
                        what="the producer to resume after the batches that it has lost")
             assert epoch_end(other, name).epoch > restored
-            assert [epoch_end(other, name, epoch).end for epoch in (0, restored)] == [2, 5]
+            assert [epoch_end(other, name, epoch).end for epoch in (first, restored)] == [2, 5]

@@ -2,6 +2,10 @@
 // writes, and raises their leader epochs. docs/internals/decisions/0063-leader-epochs.md.
 #include <algorithm>
 #include <array>
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -58,10 +62,22 @@ awaitable<Response> lock_for_restore(Context& context, Request request) {
   co_return co_await answer_change(context, request, std::move(command));
 }
 
+// An epoch that clients have seen then lies in the past, and no other cluster can choose it again.
+awaitable<void> outwait_epoch(std::uint32_t epoch) {
+  constexpr std::uint64_t longest_wait_ms = 5000;  // beyond this, some clock was wrong
+  const std::uint64_t over_ms = (catalog::epoch_origin_seconds + epoch + 1) * 1000;
+  const std::uint64_t left_ms = over_ms - std::min(over_ms, runtime::wall_ms_now());
+  if (left_ms > longest_wait_ms) co_return;
+  boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor, Milliseconds(left_ms));
+  co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
+}
+
 // The body has the restore's "started_ms", and "names", each also with its "leader_epochs".
 awaitable<Response> start_restored_epochs(Context& context, Request request) {
   const auto body = epoch_request_of(context, request);
   if (!body) co_return body.error();
+  co_await outwait_epoch(context.catalog()->topics().epochs.latest);
+  if (auto refused = refuse_backup(context)) co_return *std::move(refused);
   const auto node = context.service();
   const Stamp time(json_util::count_at(*body, "started_ms").value_or(0));
   std::vector<service::TruncatedStream> streams;
