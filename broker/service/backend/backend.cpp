@@ -13,7 +13,6 @@
 #include "broker/service/backend/regrouper.h"
 #include "broker/service/call_sequencer.h"
 #include "broker/service/log/cleaner/log_cleaner.h"
-#include "broker/service/log/epoch_starts.h"
 
 namespace warren::service {
 
@@ -107,10 +106,9 @@ Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> pl
     groups.push_back(&sink->client_groups());
   moves_ = std::make_unique<MoveAgent>(lanes_, std::move(groups));
   ReactorEventSink& of_catalog = *event_sinks_[lanes_.index_of(catalog_group_id)];
-  recovery_epochs_ = std::make_unique<RecoveryEpochs>(of_catalog.reactor(), of_catalog.log(),
-                                                      of_catalog.definitions());
-  of_catalog.watch_catalog([this](const std::shared_ptr<const catalog::Snapshot>& catalog) {
-    recovery_epochs_->on_catalog(*catalog);
+  of_catalog.watch_catalog([&](const std::shared_ptr<const catalog::Snapshot>& catalog) {
+    for (const auto& [part, worker] : of_catalog.workers())
+      worker->on_node_catalog(*catalog);
     moves_->on_catalog(catalog);
   });
 }
@@ -232,7 +230,8 @@ void Backend::stop(const std::function<void()>& done) {
   to_member([this, done] {
     registrar_.stop();
     sizes_.stop();
-    recovery_epochs_->stop();
+    for (const auto& [part, worker] : event_sinks_[lanes_.index_of(catalog_group_id)]->workers())
+      worker->on_node_stop();
     member_.stop();
     lanes_.for_each([](Lane& lane, EventSink&) { lane.stop(); }, done);
   });

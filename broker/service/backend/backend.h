@@ -31,7 +31,6 @@ struct BackendConfig {
 
 class LogCleaner;
 class MoveAgent;
-class RecoveryEpochs;
 
 class Backend {
  public:
@@ -82,8 +81,7 @@ class Backend {
   LaneGroups::Shared shared_;
   const std::shared_ptr<MemoryBudget> memory_ = std::make_shared<MemoryBudget>();
   std::unique_ptr<MoveAgent> moves_;
-  std::unique_ptr<RecoveryEpochs> recovery_epochs_;  // on the catalog's reactor
-  std::unique_ptr<LogCleaner> cleaner_;              // on the last reactor
+  std::unique_ptr<LogCleaner> cleaner_;  // on the last reactor
 };
 
 }  // namespace warren::service

@@ -14,6 +14,7 @@
 namespace warren::service {
 
 class Interceptor;
+class Log;
 
 class PartWorker {
  public:
@@ -23,11 +24,15 @@ class PartWorker {
     Groups& groups;
     Definitions& definitions;
     Interceptor& interceptor;  // for messages that the worker publishes
+    Log& log;
   };
 
   virtual ~PartWorker() = default;
   // See queue_group::PartWorkDue. Called within the group's turn.
   virtual void take(GroupId source, std::any work) = 0;
+  // For work that a node does once: only the workers on the catalog's reactor get these calls.
+  virtual void on_node_catalog(const catalog::Snapshot& /*catalog*/) {}
+  virtual void on_node_stop() {}
 };
 
 struct PartDefinition {

@@ -28,7 +28,7 @@ ReactorEventSink::ReactorEventSink(std::size_t index, LaneGroups::Shared& node,
 void ReactorEventSink::add_worker(const PartDefinition& part) {
   if (part.make_worker == nullptr) return;
   part_workers_[part.type.id] =
-      part.make_worker({reactor(), client_groups_, definitions_, interceptor_});
+      part.make_worker({reactor(), client_groups_, definitions_, interceptor_, log_});
 }
 
 PartWorker& ReactorEventSink::worker_of(queue::PartId part) {

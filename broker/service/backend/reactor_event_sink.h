@@ -30,6 +30,7 @@ class ReactorEventSink final : public cluster::EventSink {
     part_workers_[part] = std::move(worker);
   }
 
+  const auto& workers() const { return part_workers_; }
   LaneGroups& groups() { return groups_; }
   MovingGroups& client_groups() { return client_groups_; }
   // `watch` gets each new catalog. Call it before the lane starts.

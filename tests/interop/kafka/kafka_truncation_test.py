@@ -97,10 +97,31 @@ def test_running_clients_continue_at_the_end_of_the_backup(cluster, client, name
     assert epochs == sorted(set(epochs))
 
 
+def test_a_running_group_continues_at_its_restored_offset(cluster, client, name, consumer,
+                                                          tmp_path):
+    saved = [b"%d" % number for number in range(10)]
+    client.create_topic(name)
+    client.produce(name, 0, saved)
+    client.commit(name, name, 0, 2)
+    client.commit(f"{name}-ahead", name, 0, 15)
+    back_up(cluster, tmp_path)
+    delete(cluster, name)
+    client.create_topic(name)
+    client.produce(name, 0, [b"newer"] * 7)
+    reader = consumer({"heartbeat.interval.ms": 100})
+    reader.subscribe([name])
+    values_from(reader, 7)
+    restore(cluster, name, tmp_path)
+    assert values_from(reader, 8) == saved[2:]
+    assert client.committed(f"{name}-ahead", name, 0)[0] == 10
+
+
 def test_a_recreated_topic_makes_way_and_keeps_its_records(cluster, client, name, tmp_path):
     client.create_topic(name, 3, {"cleanup.policy": "compact"})
     client.produce(name, 2, [Record(key=b"a", value=b"1"), Record(key=b"b", value=b"2")])
     client.commit(name, name, 2, 1)
+    with cluster.connect(1) as connection:
+        connection.channel().exchange_bind("amq.fanout", name, "0")
     back_up(cluster, tmp_path)
     delete(cluster, name)
     client.create_topic(name, 4)
@@ -114,7 +135,7 @@ def test_a_recreated_topic_makes_way_and_keeps_its_records(cluster, client, name
     assert [one.value for one in client.read(name, 2, 1)] == [b"1", b"2"]
     assert client.committed(name, name, 2)[0] == 1
     assert client.settings_of(name, "cleanup.policy") == {"cleanup.policy": "compact"}
-    assert len(cluster.http(1, f"/api/exchanges/%2F/{name}/bindings/source")) == 3
+    assert len(cluster.http(1, f"/api/exchanges/%2F/{name}/bindings/source")) == 4
     assert "delete the topic first" in restore(cluster, name, tmp_path, code=65)
     delete(cluster, copy)
 
@@ -176,6 +197,7 @@ def test_the_epochs_rise_in_a_new_cluster_and_in_a_forced_recovery(cluster, clie
         with KafkaClient(second.kafka_address(1)) as other:
             restored = epoch_end(other, name).epoch
             assert restored > old
+            other.commit(name, name, 0, 9)  # as if it had read records that are lost
             assert [epoch_end(other, name, epoch).end for epoch in (first, old)] == [2, 4]
         second.kill(3)  # so that node 1 has the next record
         second.wait_for_leaders(1)
@@ -189,3 +211,4 @@ def test_the_epochs_rise_in_a_new_cluster_and_in_a_forced_recovery(cluster, clie
                        what="the producer to resume after the batches that it has lost")
             assert epoch_end(other, name).epoch > restored
             assert [epoch_end(other, name, epoch).end for epoch in (first, restored)] == [2, 5]
+            assert other.committed(name, name, 0)[0] == 5

@@ -121,11 +121,19 @@ class RestoreRun {
     return {};
   }
 
-  // A topic that is missing now may be created before it is locked.
+  // A topic that is missing now may be created before it is locked. One whose records were all
+  // deleted cannot take them back at their offsets.
   bool must_replace_topic(const json::value& saved, const json::value& present) const {
     if (!selection_.topic || !journal_.has_epochs() || options_.has("--append")) return false;
-    return at(topic_row(saved, *selection_.vhost, *selection_.topic), "id") !=
-           at(topic_row(present, target_vhost_of(selection_), *selection_.topic), "id");
+    const std::string vhost = target_vhost_of(selection_);
+    const json::value topic = topic_row(present, vhost, *selection_.topic);
+    const auto is_empty = [&](const std::string& stream) {
+      const auto bounds = call_node(
+          options_, {"GET", path_of("warren/backup/streams", {vhost, stream, "bounds"}), ""});
+      return bounds && at(bounds->body, "first") == at(bounds->body, "end");
+    };
+    return at(topic_row(saved, *selection_.vhost, *selection_.topic), "id") != at(topic, "id") ||
+           std::ranges::all_of(streams_of(topic), is_empty);
   }
 
   Checked<> make_way() {
@@ -177,11 +185,13 @@ class RestoreRun {
                         "could drop to make room. Restore under another name",
                         to.name, to.vhost, *messages));
       if (to.has_messages && !options_.has("--append"))
-        return failure(fmt::format(
-            "queue '{}' in virtual host '{}' holds {} messages. Use --append "
-            "to add to them, or {}",
-            to.name, to.vhost, *messages,
-            selection_.topic ? "delete the topic first" : "restore under another name"));
+        return failure(
+            fmt::format("queue '{}' in virtual host '{}' holds {} messages. Use --append "
+                        "to add to them, or {}",
+                        to.name, to.vhost, *messages,
+                        selection_.topic ? "restore only a missing partition with --queue. To go "
+                                           "back to the backup, delete the topic first"
+                                         : "restore under another name"));
     }
     return {};
   }

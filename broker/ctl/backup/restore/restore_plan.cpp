@@ -182,7 +182,7 @@ class Planner {
            streams_of(row).contains(*selection_.queue);
   }
 
-  // A binding comes back with its destination. In another vhost, only the topic's own ones do.
+  // A binding comes back with either of its ends. In another vhost, only the topic's own ones do.
   bool belongs_to_topic(std::string_view kind, const json::value& row) const {
     const std::string& topic = *selection_.topic;
     const bool is_super_stream = !queues_.contains(topic);
@@ -191,10 +191,15 @@ class Planner {
     const std::string vhost = target_vhost_of(selection_), to = text_at(row, "destination");
     if (kind != "bindings" || (vhost != *selection_.vhost && text_at(row, "source") != topic))
       return false;
+    const auto exists = [&](const char* section, const std::string& name) {
+      return present_.contains(
+          identity_of(section, json::object{{"vhost", vhost}, {"name", name}}));
+    };
     const bool is_to_queue = text_at(row, "destination_type") == "queue";
-    return (is_to_queue ? queues_.contains(to) : is_super_stream && to == topic) &&
-           !present_.contains(identity_of(is_to_queue ? "queues" : "exchanges",
-                                          json::object{{"vhost", vhost}, {"name", to}}));
+    if (!exists(is_to_queue ? "queues" : "exchanges", to))
+      return is_to_queue ? queues_.contains(to) : is_super_stream && to == topic;
+    return vhost == *selection_.vhost && is_super_stream && text_at(row, "source") == topic &&
+           !exists("exchanges", topic);
   }
 
   // A copy under another name must not receive the original's traffic.

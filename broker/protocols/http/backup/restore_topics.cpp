@@ -8,6 +8,8 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,8 +24,8 @@
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/warning.h"
+#include "broker/protocols/kafka/coordinator/epoch_starts.h"
 #include "broker/runtime/system_clock.h"
-#include "broker/service/log/epoch_starts.h"
 #include "broker/service/reactor_context.h"
 
 namespace warren::http {
@@ -80,7 +82,7 @@ awaitable<Response> start_restored_epochs(Context& context, Request request) {
   if (auto refused = refuse_backup(context)) co_return *std::move(refused);
   const auto node = context.service();
   const Stamp time(json_util::count_at(*body, "started_ms").value_or(0));
-  std::vector<service::TruncatedStream> streams;
+  std::vector<kafka::TruncatedStream> streams;
   for (const json::value& row : json_util::items_at(*body, "names")) {
     const catalog::QueueInfo* stream =
         node->catalog().queue(json_util::text_at(row, "vhost"), json_util::text_at(row, "name"));
@@ -93,8 +95,12 @@ awaitable<Response> start_restored_epochs(Context& context, Request request) {
                        Ordinal(json_util::count_at(start, "offset").value_or(0))});
     streams.push_back({{stream->id, time}, std::move(saved)});
   }
-  co_return co_await answer_when_done([&](Done<void> done) {
-    service::start_epochs(node->log(), node->definitions(), std::move(streams), std::move(done));
+  // The starter's callback owns it, and is released when it has run.
+  co_return co_await answer_when_done([&](const Done<void>& done) {
+    const auto starter = std::make_shared<std::optional<kafka::EpochStarter>>();
+    starter->emplace(kafka::CoordinatorPorts{node->reactor(), node->groups(), node->definitions()},
+                     node->log(), std::move(streams),
+                     [starter, done](const Result<void>& result) { done(result); });
   });
 }
 

@@ -30,9 +30,13 @@ GroupChannel::~GroupChannel() {
 }
 
 void GroupChannel::send(GroupCommand command, OnOutcome done) {
+  const GroupId host = host_of(catalog(), command.key);
+  send_to(host, std::move(command), std::move(done));
+}
+
+void GroupChannel::send_to(GroupId host, GroupCommand command, OnOutcome done) {
   command.catalog_index = catalog().index();
   command.connection = key_;
-  const GroupId host = host_of(catalog(), command.key);
   sent_.emplace(++last_tag_,
                 Sent{host, std::move(command), std::move(done), ports_.reactor.now() + time_limit});
   begin_call();

@@ -44,6 +44,7 @@ class GroupChannel final : private service::GroupSink {
   // Sets the command's last three fields, and resolves write conflicts. After the time limit, the
   // error is coordinator_not_available, and the command may still be applied.
   void send(GroupCommand command, OnOutcome done);
+  void send_to(GroupId host, GroupCommand command, OnOutcome done);
   // Call it if the client's requests may have waited for a long time.
   void on_delay() { stale_until_ = ports_.reactor.now() + time_limit; }
   // `done` gets nothing if no leader has answered within `limit`.

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/protocols/kafka/coordinator/epoch_starts.h"
 #include "broker/protocols/kafka/groups/group_part.h"
 #include "broker/protocols/kafka/groups/group_part_id.h"
 #include "broker/protocols/kafka/groups/group_watch.h"
@@ -14,7 +15,12 @@ namespace {
 // Leaders repeat their reports, so it ignores the outcomes.
 class GroupWorker final : public service::PartWorker, private service::GroupSink {
  public:
-  explicit GroupWorker(service::Groups& groups) : groups_(groups) {}
+  explicit GroupWorker(const Ports& ports)
+      : groups_(ports.groups),
+        epochs_({ports.reactor, ports.groups, ports.definitions}, ports.log) {}
+
+  void on_node_catalog(const catalog::Snapshot& catalog) override { epochs_.on_catalog(catalog); }
+  void on_node_stop() override { epochs_.stop(); }
 
   void take(GroupId source, std::any work) override {
     if (key_ == 0) key_ = groups_.open(this);
@@ -29,6 +35,7 @@ class GroupWorker final : public service::PartWorker, private service::GroupSink
   void on_outcomes(std::span<const queue::CommandOutcome>) override {}
 
   service::Groups& groups_;
+  RecoveryEpochs epochs_;
   std::uint64_t key_ = 0, last_tag_ = 0;
 };
 
@@ -37,7 +44,7 @@ class GroupWorker final : public service::PartWorker, private service::GroupSink
 service::PartDefinition part_definition() {
   return {GroupPart::type(),
           [](const service::PartWorker::Ports& ports) -> std::unique_ptr<service::PartWorker> {
-            return std::make_unique<GroupWorker>(ports.groups);
+            return std::make_unique<GroupWorker>(ports);
           }};
 }
 

@@ -46,6 +46,9 @@ struct Group::Applier {
   Applied operator()(const group_action::Sweep& sweep) const {
     return {{}, false, group.sweep(sweep, change.now)};
   }
+  Applied operator()(const group_action::Truncate& truncate) const {
+    return group.truncate(truncate, change);
+  }
 
   Group& group;
   CatalogIndex catalog_index;
@@ -147,6 +150,18 @@ ErrorCode Group::restore(group_action::Restore restore, CatalogIndex catalog_ind
   record_.membership.restore_protocol_type(std::move(restore.protocol_type));
   record_.catalog_index = std::max(record_.catalog_index, catalog_index);
   return ErrorCode::none;
+}
+
+Group::Applied Group::truncate(const group_action::Truncate& truncate, Change& change) {
+  for (const auto& [topic, partitions] : offsets_.topics())
+    for (const auto& [partition, old] : partitions)
+      if (const auto end = truncate.ends.find(old.stream);
+          end != truncate.ends.end() && old.offset > end->second)
+        offsets_.put(topic, {partition, old.stream, end->second, -1, old.metadata}, old.write,
+                     old.committed_at);
+  if (membership().members().empty()) return {};
+  record_.membership.remove_all(change);
+  return {{}, true};
 }
 
 bool Group::sweep(const group_action::Sweep& sweep, Stamp now) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -145,12 +146,22 @@ struct Sweep {
   static void fields(auto& self, auto& io) { io(self.deleted_streams, self.is_vhost_deleted); }
 };
 
+// Applies to all groups with an offset in one of these streams. It lowers the offsets beyond the
+// ends, and removes the members, which then ask for them again. The outcome's value counts the
+// groups that had members. It needs catalog::leader_epochs_level.
+struct Truncate {
+  std::map<QueueId, std::int64_t> ends;
+
+  static void fields(auto& self, auto& io) { io(self.ends); }
+};
+
 }  // namespace group_action
 
 using GroupAction =
     std::variant<group_action::Barrier, group_action::Join, group_action::Sync, group_action::Leave,
                  group_action::Commit, group_action::DeleteOffsets, group_action::Delete,
-                 group_action::Restore, group_action::TimeOut, group_action::Sweep>;
+                 group_action::Restore, group_action::TimeOut, group_action::Sweep,
+                 group_action::Truncate>;
 
 struct GroupCommand {
   GroupKey key;

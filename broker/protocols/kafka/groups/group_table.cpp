@@ -65,6 +65,8 @@ std::uint64_t writer_id(SessionId session, std::uint64_t connection) {
 GroupOutcome GroupTable::apply(GroupCommand command, Term term,
                                const queue_group::PartContext& context) {
   if (std::holds_alternative<group_action::Barrier>(command.action)) return {};
+  if (const auto* all = std::get_if<group_action::Truncate>(&command.action))
+    return truncate(*all, context);
   if (!is_well_formed(command.action)) return {ErrorCode::invalid_request};
   const auto* timeouts = std::get_if<group_action::TimeOut>(&command.action);
   if (timeouts != nullptr && timeouts->term != term) return {ErrorCode::not_coordinator};
@@ -82,6 +84,25 @@ GroupOutcome GroupTable::apply(GroupCommand command, Term term,
                      outcome.error != ErrorCode::member_id_required))
     erase(group);
   return outcome.error == write_conflict ? GroupOutcome{write_conflict, counter_} : outcome;
+}
+
+GroupOutcome GroupTable::truncate(const group_action::Truncate& all,
+                                  const queue_group::PartContext& context) {
+  GroupOutcome outcome;
+  for (auto& [number, group] : by_number_) {
+    group_action::Truncate own;
+    for (const auto& [topic, partitions] : group.offsets().topics())
+      for (const auto& [partition, offset] : partitions)
+        if (const auto end = all.ends.find(offset.stream); end != all.ends.end())
+          own.ends.insert(*end);
+    if (own.ends.empty() ||
+        !apply_to(group, {.action = std::move(own)}, context).has_changed_record)
+      continue;
+    changed_records_.insert(number);
+    context.changes.insert(context.changes.end(), {number, whole_group});
+    ++outcome.value;
+  }
+  return outcome;
 }
 
 Group::Applied GroupTable::apply_to(Group& group, GroupCommand command,

@@ -43,6 +43,7 @@ class GroupTable {
   Group& insert(std::uint64_t number, GroupRecord&& record);
   Group& create(const GroupCommand& command, Stamp now);
   void erase(Group& group);
+  GroupOutcome truncate(const group_action::Truncate& all, const queue_group::PartContext& context);
   Group::Applied apply_to(Group& group, GroupCommand command,
                           const queue_group::PartContext& context);
   StatePart counter_part() const;

@@ -93,6 +93,9 @@ class Membership {
   ErrorCode sync(group_action::Sync sync, Change& change);
   ErrorCode leave(const MemberName& name, Change& change);
   void time_out(const group_action::TimeOut& timeouts, Change& change);
+  void remove_all(Change& change) {
+    remove_members([](const Member&) { return true; }, change);
+  }
   // Whether that client may commit offsets. If it is a member, the commit counts as a heartbeat.
   ErrorCode admit_commit(const MemberName& name, std::int32_t generation, Change& change) const;
   // Has no effect if the group has a type.

@@ -133,8 +133,9 @@ void check_partitions(ConnectionContext& context, std::vector<PartitionAccess> p
     const catalog::QueueInfo* stream = topic ? topic->partition(one.partition) : nullptr;
     if (stream != nullptr) one.stream = stream->id;
     // A consumer must not take an offset that is yet to be restored for a missing one.
-    if (catalog::is_being_restored(context.catalog(), context.vhost(),
-                                   stream != nullptr ? stream->name : one.topic))
+    if (stream != nullptr
+            ? catalog::awaits_epoch(context.catalog(), *stream)
+            : catalog::is_being_restored(context.catalog(), context.vhost(), one.topic))
       one.error = ErrorCode::coordinator_load_in_progress;
     permissions.push_back(stream != nullptr ? Permission{Right::read, stream->name}
                                             : Permission{Right::see_topic, one.topic});

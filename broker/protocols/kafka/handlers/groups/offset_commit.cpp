@@ -44,6 +44,8 @@ void send_commit(const Call<OffsetCommitRequest>& call,
       const PartitionAccess& access = checked[errors.size()];
       const std::string_view metadata = partition.metadata.value_or("");
       ErrorCode& error = errors.emplace_back(access.error);
+      // The position is from before a truncation, so the client must not repeat this commit.
+      if (error == ErrorCode::coordinator_load_in_progress) error = ErrorCode::illegal_generation;
       if (error == ErrorCode::none && metadata.size() > group_limits::offset_metadata_bytes)
         error = ErrorCode::offset_metadata_too_large;
       if (error != ErrorCode::none) continue;
