@@ -24,6 +24,7 @@
 //   Version 14, written from level 4 on where queues are moving: last, the moves.
 //   Version 15, written from level 4 on where topics have records: last, those.
 //   Version 16, written from level 5 on where a leader epoch has begun: last, the EpochTable.
+//   Version 17, written from level 5 on where a user has SCRAM keys: last, the keys of each user.
 // What can be derived (routing tables, indexes, loads) is not written.
 #include "broker/base/check.h"
 #include "broker/catalog/account_ids.h"
@@ -34,6 +35,7 @@
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/moves/move_editor.h"
 #include "broker/catalog/retained_store.h"
+#include "broker/catalog/scram_level.h"
 #include "broker/catalog/topics/epoch_editor.h"
 
 namespace warren::catalog {
@@ -56,6 +58,7 @@ constexpr std::uint8_t pauses_version = 13;
 constexpr std::uint8_t moves_version = 14;
 constexpr std::uint8_t topics_version = 15;
 constexpr std::uint8_t epochs_version = 16;
+constexpr std::uint8_t scram_version = 17;
 
 void scalars(auto& archive, auto& tables) {
   archive(tables.index, tables.cluster_id, tables.cluster_name, tables.replicas,
@@ -196,6 +199,27 @@ bool read_ids(ReadArchive& archive, Map& accounts, CatalogIndex highest) {
   return archive.ok();
 }
 
+bool stores_scram_keys(const Tables& tables) {
+  bool found = false;
+  tables.users.for_each([&](const UserInfo& user) { found |= !user.scram_keys.empty(); });
+  return found;
+}
+
+void write_scram_keys(WriteArchive& archive, const Tables& tables) {
+  for (const UserInfo* user : sorted(tables.users))
+    archive(user->scram_keys);
+}
+
+bool read_scram_keys(ReadArchive& archive, Tables& tables) {
+  const auto before = tables.users;
+  for (const UserInfo* without_keys : sorted(before)) {
+    UserInfo user = *without_keys;
+    archive(user.scram_keys);
+    tables.users.put(std::move(user));
+  }
+  return archive.ok() && tables.level >= scram_level;
+}
+
 bool stores_spread(const Tables& tables) {
   bool found = false;
   tables.nodes.for_each([&](const NodeInfo& node) {
@@ -307,21 +331,22 @@ std::string encode(const Tables& tables) {
     if (exchange.history) with_history.push_back(&exchange);
   });
   ByteWriter out;
-  const std::uint8_t version = tables.topics.epochs.latest != 0 ? epochs_version
-                               : !tables.topics.by_name.empty() ? topics_version
-                               : !tables.moves.empty()          ? moves_version
-                               : !tables.pauses.empty()         ? pauses_version
-                               : stores_hash_ids(tables)        ? hash_ids_version
-                               : !tables.client_ids.empty()     ? client_ids_version
-                               : !tables.mqtt_fences.empty()    ? fences_version
-                               : stores_spread(tables)          ? spread_version
-                               : stores_ids(tables)             ? ids_version
-                               : has_metadata(tables)           ? metadata_version
-                               : tables.level > released_level  ? layout_version
-                               : tables.tracing                 ? tracing_version
-                               : has_policies(tables)           ? policies_version
-                               : with_history.empty()           ? plain_version
-                                                                : histories_version;
+  const std::uint8_t version = stores_scram_keys(tables)          ? scram_version
+                               : tables.topics.epochs.latest != 0 ? epochs_version
+                               : !tables.topics.by_name.empty()   ? topics_version
+                               : !tables.moves.empty()            ? moves_version
+                               : !tables.pauses.empty()           ? pauses_version
+                               : stores_hash_ids(tables)          ? hash_ids_version
+                               : !tables.client_ids.empty()       ? client_ids_version
+                               : !tables.mqtt_fences.empty()      ? fences_version
+                               : stores_spread(tables)            ? spread_version
+                               : stores_ids(tables)               ? ids_version
+                               : has_metadata(tables)             ? metadata_version
+                               : tables.level > released_level    ? layout_version
+                               : tables.tracing                   ? tracing_version
+                               : has_policies(tables)             ? policies_version
+                               : with_history.empty()             ? plain_version
+                                                                  : histories_version;
   out.u8(version);
   WriteArchive archive(out);
   scalars(archive, tables);
@@ -348,6 +373,7 @@ std::string encode(const Tables& tables) {
   if (version >= moves_version) write_map(out, tables.moves);
   if (version >= topics_version) archive(stored_topics(tables.topics));
   if (version >= epochs_version) write_epochs(out, tables.topics.epochs);
+  if (version >= scram_version) write_scram_keys(archive, tables);
   return out.take();
 }
 
@@ -360,7 +386,7 @@ std::function<std::string()> Catalog::frozen_octets() const {
 Result<Catalog> Catalog::restore(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t version = in.u8();
-  bool valid = version >= plain_version && version <= epochs_version;
+  bool valid = version >= plain_version && version <= scram_version;
   ReadArchive archive(in);
   Catalog catalog;
   Tables& tables = catalog.tables_;
@@ -422,6 +448,7 @@ Result<Catalog> Catalog::restore(std::string_view octets) {
     });
   if (valid && version >= topics_version) valid = read_topics(in, archive, tables);
   if (valid && version >= epochs_version) valid = read_epochs(in, archive, tables);
+  if (valid && version >= scram_version) valid = read_scram_keys(archive, tables);
   valid = valid && catalog.histories_are_whole();
   if (!valid || !in.at_end()) return fail(ReplyCode::internal_error, "malformed catalog snapshot");
   return catalog;

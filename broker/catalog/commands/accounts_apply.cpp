@@ -7,6 +7,7 @@
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/retained_store.h"
+#include "broker/catalog/scram_level.h"
 
 namespace warren::catalog {
 
@@ -109,10 +110,16 @@ Result<void> Catalog::run(const DeleteVhost& command, Applied& applied) {
 Result<void> Catalog::run(const PutUser& command, Applied& applied) {
   if (command.name.empty())
     return fail(ReplyCode::precondition_failed, "a user name must not be empty");
+  if (!command.scram_keys.empty() && tables_.level < scram_level)
+    return fail(ReplyCode::internal_error, "SCRAM keys need feature level 5");
   const UserInfo* known = tables_.users.find(command.name);
+  const bool keeps_keys = known != nullptr && command.scram_keys.empty() &&
+                          known->password_hash == command.password_hash &&
+                          known->hashing_algorithm == command.hashing_algorithm;
   applied.outcome.created = known == nullptr;
   tables_.users.put(UserInfo{command.name, command.password_hash, command.hashing_algorithm,
-                             command.tags, known != nullptr ? known->id : tables_.index});
+                             command.tags, known != nullptr ? known->id : tables_.index,
+                             keeps_keys ? known->scram_keys : command.scram_keys});
   return {};
 }
 

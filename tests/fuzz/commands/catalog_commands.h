@@ -88,6 +88,13 @@ class CatalogCommands {
     const QueueInfo* queue = catalog_.queue("/", draw_object_name(draw_));
     id = queue != nullptr ? queue->id : QueueId(1 + draw_.below(catalog_.index().value));
   }
+  // The release has no SCRAM keys, and must draw the same choices.
+  void fill(PutUser& command) {
+    (*this)(command.name, command.password_hash, command.hashing_algorithm, command.tags);
+#if __has_include("broker/catalog/scram_level.h")
+    if (!fuzz::Choices::is_compared_with_release() && draw_.one_in(2)) fill(command.scram_keys);
+#endif
+  }
   void fill(bool& value) { value = draw_.one_in(4); }
   void fill(std::string& value) { value = draw_object_name(draw_); }
   void fill(Argument& value) { value = draw_routing_argument(draw_); }
