@@ -27,6 +27,7 @@ class CatalogBackend final : public Backend {
 
   void authenticate(const Credentials& credentials, const net::ConnectionInfo& connection,
                     LoginCallback done) override;
+  bool takes_scram() const override { return true; }
 
  private:
   const CatalogSource catalog_;

@@ -22,6 +22,8 @@ struct Chain::Attempt {
     std::string all;
     for (const std::string& reason : reasons)
       all += (all.empty() || reason.empty() ? "" : "; ") + reason;
+    if (all.empty() && credentials.proof == Proof::scram)
+      all = "only the back end 'internal' can verify SCRAM: add it to auth_backends, or use PLAIN";
     decide(fail(has_outage ? ReplyCode::internal_error : ReplyCode::access_refused, all));
   }
 
@@ -65,6 +67,8 @@ void Chain::try_backend(std::size_t index, const std::shared_ptr<Attempt>& attem
     attempt->add_refusal(index, identity.error());
     try_backend(index + 1, attempt);
   };
+  if (attempt->credentials.proof == Proof::scram && !backends_[index]->takes_scram())
+    return decided(fail(ReplyCode::not_found, ""));
   backends_[index]->authenticate(attempt->credentials, attempt->connection, decided);
   if (attempt->is_decided || attempt->asked > index + 1) return;
   backends_[index]->when_stalled(attempt->credentials,

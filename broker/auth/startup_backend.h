@@ -17,6 +17,7 @@ class StartupBackend final : public Backend {
     if (has_users_) return done(fail(ReplyCode::not_found, ""));
     done(fail(ReplyCode::internal_error, "this node is still starting, and may lack some users"));
   }
+  bool takes_scram() const override { return true; }
 
  private:
   const std::atomic<bool>& has_users_;

@@ -57,6 +57,7 @@ class SpellingFallback final : public auth::Backend {
     backends_->authenticate(credentials, connection, std::move(answered));
   }
 
+  bool takes_scram() const override { return backends_->takes_scram(); }
   void stop() override { backends_->stop(); }
   void clear_cache() override { backends_->clear_cache(); }
 

@@ -23,6 +23,22 @@ constexpr std::size_t max_waiting_bytes_per_source = 4u << 20;
 constexpr std::size_t max_waiting_login_bytes = 16u << 20;
 constexpr Milliseconds max_login_wait{10000};  // the default handshake_timeout
 
+// Tokens cannot be guessed, and the tokens of different users arrive under the same name.
+bool may_be_a_guess(const auth::Credentials& credentials) {
+  return credentials.proof == auth::Proof::scram ||
+         (credentials.proof == auth::Proof::password && !looks_like_token(credentials.password));
+}
+
+// Two proofs of one wrong password look like two passwords. SCRAM has its own allowance, so that a
+// client which keeps retrying cannot lock its user out of the other mechanisms and protocols.
+LoginLimiter::Attempt limited_attempt(const auth::Credentials& credentials,
+                                      const net::ConnectionInfo& connection) {
+  if (credentials.proof != auth::Proof::scram)
+    return LoginLimiter::attempt_of(credentials.user, connection.peer_host, credentials.password);
+  return LoginLimiter::attempt_of(credentials.user, connection.peer_host + " SCRAM",
+                                  credentials.scram.auth_message);
+}
+
 class LimitedBackend final : public auth::Backend {
  public:
   LimitedBackend(std::vector<std::shared_ptr<auth::Backend>> backends, config::LoginLimit limit)
@@ -30,13 +46,10 @@ class LimitedBackend final : public auth::Backend {
 
   void authenticate(const auth::Credentials& credentials, const net::ConnectionInfo& connection,
                     auth::LoginCallback done) override {
-    // Tokens cannot be guessed, and the tokens of different users arrive under the same name.
-    if (limit_.failures == 0 || credentials.proof != auth::Proof::password ||
-        looks_like_token(credentials.password))
+    if (limit_.failures == 0 || !may_be_a_guess(credentials))
       return chain_.authenticate(credentials, connection, std::move(done));
-    Login login{
-        LoginLimiter::attempt_of(credentials.user, connection.peer_host, credentials.password),
-        credentials, connection, std::move(done), runtime::boot_now()};
+    Login login{limited_attempt(credentials, connection), credentials, connection, std::move(done),
+                runtime::boot_now()};
     std::unique_lock lock(mutex_);
     if (!admit(login, login.arrived_at)) {
       if (has_room_for(login)) return enqueue(std::move(login));
@@ -45,6 +58,8 @@ class LimitedBackend final : public auth::Backend {
     lock.unlock();
     run(std::move(login));
   }
+
+  bool takes_scram() const override { return true; }
 
   void stop() override {
     std::unique_lock lock(mutex_);
@@ -64,7 +79,8 @@ class LimitedBackend final : public auth::Backend {
   struct Login {
     std::size_t bytes() const {
       return waiting_login_overhead_bytes + credentials.user.size() + credentials.password.size() +
-             credentials.client_id.size() + credentials.vhost.size();
+             credentials.client_id.size() + credentials.vhost.size() +
+             credentials.scram.auth_message.size() + credentials.scram.client_proof.size();
     }
 
     LoginLimiter::Attempt attempt;

@@ -34,6 +34,8 @@ class SplitBackend final : public auth::Backend {
     roles_.authn->authenticate(credentials, connection, std::move(authorize));
   }
 
+  bool takes_scram() const override { return roles_.authn->takes_scram(); }
+
   bool is_hanging() const override {
     return roles_.authn->is_hanging() || roles_.authz->is_hanging();
   }

@@ -43,6 +43,7 @@ class StallGuard final : public auth::Backend {
     timer_->submit<void>(wait, [proceed](const Result<void>&) { proceed(); });
   }
 
+  bool takes_scram() const override { return backend_->takes_scram(); }
   bool is_hanging() const override { return backend_->is_hanging(); }
 
   void stop() override {

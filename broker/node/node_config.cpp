@@ -8,6 +8,7 @@
 
 #include "broker/amqp_codec/frame_format.h"
 #include "broker/auth/password.h"
+#include "broker/auth/scram/scram_keys.h"
 #include "broker/auth_backends/certificate_login.h"
 #include "broker/runtime/ipv6_loopback.h"
 #include "broker/runtime/limits/cpu_limit.h"
@@ -97,8 +98,12 @@ cluster::MemberConfig member_config(const config::Settings& settings, DiskId dis
                       settings.default_user_tags,
                       settings.default_vhost,
                       {settings.default_configure, settings.default_write, settings.default_read}};
-  if (!settings.default_pass.empty())
+  if (!settings.default_pass.empty()) {
     found.password_hash = auth::hash_password(settings.default_pass);
+    config.first_scram_keys = auth::make_scram_keys(
+        {settings.default_user, found.password_hash, std::string(auth::sha256_algorithm)},
+        settings.default_pass);
+  }
   return config;
 }
 

@@ -48,6 +48,16 @@ def test_users_and_their_permissions(ui, node, api):
         publish_as(node, "ann")
 
 
+def test_a_users_page_says_when_scram_needs_the_password_again(ui, api):
+    api.do("PUT", "users/moved", {"password_hash": api.get("auth/hash_password/p")["ok"],
+                                  "tags": ""})
+    ui.open("/users/moved")
+    expect(ui.card("Details")).to_contain_text("Set the password again to use SCRAM")
+    ui.act("Update user", {"Login": "Set a password", "Password": "p", "Confirm password": "p"})
+    expect(ui.card("Details")).to_contain_text("Available")
+    ui.act("Delete")
+
+
 def test_virtual_hosts(ui, node):
     ui.open("/vhosts")
     ui.act("Add virtual host", {"Name": "staging", "Protected": True})

@@ -37,6 +37,7 @@ struct MemberConfig {
   Milliseconds balance_patience{1'800'000};  // a change of size counts once it has lasted this long
   std::function<DiskSpace()> disk_space;     // of the data directory; any thread; may be empty
   VoteConfig votes{};
+  std::string first_scram_keys{};  // for the password hash in `found`
 };
 
 // The result of Bootstrap.

@@ -8,6 +8,7 @@
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/level_table.h"
 #include "broker/catalog/placement.h"
+#include "broker/catalog/scram_level.h"
 #include "broker/cluster/membership/name_check.h"
 #include "broker/cluster/placement/planner.h"
 #include "broker/runtime/aligned_wait.h"
@@ -16,6 +17,8 @@
 namespace warren::cluster {
 
 namespace {
+
+constexpr char first_user_algorithm[] = "rabbit_password_hashing_sha256";
 
 // An older node would give the first user all permissions. The user then gets its password only
 // after they are restricted.
@@ -30,7 +33,7 @@ std::vector<catalog::Command> bootstrap_commands(catalog::Found found, Level lev
   const catalog::FirstPermissions may = std::exchange(user.permissions, {});
   const std::string hash = std::exchange(found.password_hash, {});
   return {found, catalog::PutPermission{user.vhost, user.name, may.configure, may.write, may.read},
-          catalog::PutUser{user.name, hash, "rabbit_password_hashing_sha256", user.tags}};
+          catalog::PutUser{user.name, hash, first_user_algorithm, user.tags}};
 }
 
 constexpr Milliseconds busy_period{20};
@@ -154,6 +157,13 @@ void Registrar::initialize_catalog() {
     });
   // Raise the level in the next entry, before any request can need its features.
   if (belonging_.level > catalog::released_level) raise_level(belonging_.level);
+  if (belonging_.level >= catalog::scram_level && !config_.first_scram_keys.empty() &&
+      !config_.found.password_hash.empty()) {
+    const catalog::FirstUser& user = config_.found.first_user;
+    command(catalog::PutUser{user.name, config_.found.password_hash, first_user_algorithm,
+                             user.tags, config_.first_scram_keys},
+            [](const auto*) {});
+  }
   if (belonging_.level >= catalog::current_defaults_level)
     command(
         catalog::PutParameter{"", catalog::internal_component, catalog::bootstrap_level_parameter,

@@ -21,7 +21,8 @@ void log_unknown_outcome(const Actor& actor, std::string_view action, const Erro
 bool changes_password(const catalog::Snapshot& catalog, const catalog::Command& command) {
   const auto* put = std::get_if<catalog::PutUser>(&command);
   const catalog::UserInfo* user = put != nullptr ? catalog.user(put->name) : nullptr;
-  return user != nullptr && user->password_hash != put->password_hash;
+  return user != nullptr && (user->password_hash != put->password_hash ||
+                             (!put->scram_keys.empty() && user->scram_keys != put->scram_keys));
 }
 
 Done<std::uint64_t> logging_deletion(const catalog::QueueInfo* queue, Actor actor,

@@ -5,7 +5,8 @@ import released
 from fleet import Fleet, Node
 from kafka_client import METADATA, KafkaClient
 from kafka_cluster import KAFKA_OFFSET
-from kafka_peer import Closed
+from kafka_peer import SASL_HANDSHAKE, Closed
+from kafka_scram import scram_accepts
 from secret_test import released_server
 from warren_cluster import wait_until
 
@@ -48,6 +49,14 @@ def write_and_read(client: KafkaClient) -> None:
             f"old {stream}".encode(), f"mixed {stream}".encode(), b"new"]
 
 
+def check_that_scram_waits(new: Node, old: Node) -> None:
+    new.ctl("add_user", "mixed", "secret")
+    old.ctl("authenticate_user", "mixed", "secret")
+    with connect(new) as client:
+        assert client.call(SASL_HANDSHAKE, 1, mechanism="SCRAM-SHA-256").mechanisms == ["PLAIN"]
+    new.says("SCRAM needs a finalized upgrade")
+
+
 def test_kafka_waits_for_level_4_and_then_has_the_old_streams(fleet: Fleet) -> None:
     one, two, three = fleet.start(3, QUIET, server=released_server())
 
@@ -68,15 +77,21 @@ def test_kafka_waits_for_level_4_and_then_has_the_old_streams(fleet: Fleet) -> N
         else:
             wait_until(lambda: len(client.brokers()) == 1, what="the upgraded node's address")
     publish(three, "mixed")
+    check_that_scram_waits(one, three)
     upgrade(two)
     upgrade(three)
     one.ctl("enable_feature_flag", "all")
+    address = two.host, two.port + KAFKA_OFFSET
+    assert not scram_accepts(address, "guest", "guest")
+    two.says("has no SCRAM keys: set its password again")
+    one.ctl("change_password", "guest", "guest")
 
     with connect(two) as client:
         wait_until(lambda: len(client.brokers()) == 3, what="the addresses of all nodes")
         write_and_read(client)
         client.commit("group", "orders", 1, 2)
     two.kill().start().ready()
+    assert scram_accepts(address, "guest", "guest")
     with connect(two) as client:
         write_and_read(client)
         assert client.committed("group", "orders", 1) == (2, "")

@@ -89,9 +89,10 @@ def test_a_group_is_described_reset_and_deleted(tool, topic, name):
 @pytest.mark.parametrize(("mechanism", "module", "password", "error"), [
     ("PLAIN", "plain.PlainLoginModule", "guest", None),
     ("PLAIN", "plain.PlainLoginModule", "wrong", "the credentials were refused"),
-    ("SCRAM-SHA-256", "scram.ScramLoginModule", "guest", "enabled mechanisms are [PLAIN]")])
-def test_only_plain_with_the_right_password_logs_in(run, tmp_path, mechanism, module, password,
-                                                    error):
+    ("SCRAM-SHA-256", "scram.ScramLoginModule", "guest", None),
+    ("SCRAM-SHA-512", "scram.ScramLoginModule", "guest", None),
+    ("SCRAM-SHA-512", "scram.ScramLoginModule", "wrong", "the credentials were refused")])
+def test_only_the_right_password_logs_in(run, tmp_path, mechanism, module, password, error):
     file = tmp_path / "client.properties"
     file.write_text(f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism={mechanism}\n"
                     f"sasl.jaas.config=org.apache.kafka.common.security.{module} required "

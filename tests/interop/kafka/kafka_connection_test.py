@@ -21,6 +21,7 @@ from kafka_peer import (
     INT16,
     INT32,
     INT64,
+    SASL_HANDSHAKE,
     STRING,
     Api,
     Closed,
@@ -96,13 +97,19 @@ def test_a_real_client_logs_in_to_the_vhost_in_its_user_name(cluster, api, user)
         return errors[0].str()
 
     assert "the credentials were refused" in refusal(password="wrong")
-    assert "PLAIN" in refusal(mechanism="SCRAM-SHA-256")
+    assert "the credentials were refused" in refusal(mechanism="SCRAM-SHA-256", password="wrong")
     client = connect([])
     assert client.list_topics(timeout=timing.HANG_S).topics == {}
     row = wait_until(lambda: [row for row in connections_of(api, user) if row["vhost"] == user])[0]
     assert (row["protocol"], row["user"], row["auth_mechanism"]) == ("Kafka", user, "PLAIN")
     assert [user, "confluent-kafka-python"] in [line.split() for line in cluster.ctl(
         2, "-q", "list_kafka_connections", "client_id", "software_name").splitlines()]
+
+
+def test_an_unknown_mechanism_is_refused_with_those_that_work(peer):
+    response = peer().call(SASL_HANDSHAKE, 1, mechanism="GSSAPI")
+    assert response.error == 33
+    assert response.mechanisms == ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]
 
 
 def test_an_operator_closes_a_connection_whose_fetch_waits(cluster, api, topic, name):

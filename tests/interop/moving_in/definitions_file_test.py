@@ -102,6 +102,18 @@ def test_both_import_alike_and_each_imports_the_others_export(warren: Management
         forget(broker)
 
 
+def test_rabbitmq_imports_a_user_with_scram_keys(warren: Management, rabbit: RabbitMQ) -> None:
+    real = Management(rabbit.port + 10000)
+    warren.do("PUT", "users/keyed", {"password": "secret", "tags": "management"})
+    file = warren.get("definitions")
+    [user] = [user for user in file["users"] if user["name"] == "keyed"]
+    assert user["warren_scram_keys"]
+    real.do("POST", "definitions", {"rabbit_version": file["rabbit_version"], "users": [user]})
+    assert Management(real.port, "keyed:secret").get("whoami")["name"] == "keyed"
+    for broker in (warren, real):
+        broker.do("DELETE", "users/keyed")
+
+
 def test_erlangs_words_for_nothing_go_both_ways(warren: Management, rabbit: RabbitMQ) -> None:
     real = Management(rabbit.port + 10000)
     real.do("PUT", "vhosts/void")

@@ -1,5 +1,7 @@
 #include "broker/protocols/http/admin/users.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <boost/asio/awaitable.hpp>
@@ -13,6 +15,8 @@
 #include <utility>
 
 #include "broker/auth/password.h"
+#include "broker/auth/scram/scram_keys.h"
+#include "broker/catalog/scram_level.h"
 #include "broker/config/auth/auth_checks.h"
 #include "broker/config/settings.h"
 #include "broker/inspect/inspector.h"
@@ -29,6 +33,8 @@
 #include "broker/protocols/http/login.h"
 #include "broker/protocols/http/messaging/arguments.h"
 #include "broker/protocols/http/request.h"
+#include "broker/protocols/http/warning.h"
+#include "broker/protocols/kafka/monitoring/enabled_nodes.h"
 
 namespace warren::http {
 
@@ -37,16 +43,27 @@ namespace {
 namespace json = boost::json;
 using boost::asio::awaitable;
 
-awaitable<Response> get_users(inspect::Inspector& inspector, Request request) {
+const char* scram_state(const catalog::Snapshot& catalog, const std::string& name) {
+  if (!catalog.allows(catalog::scram_level)) return "needs_upgrade";
+  const catalog::UserInfo* user = catalog.user(name);
+  return user != nullptr && !user->scram_keys.empty() ? "ready" : "needs_password";
+}
+
+awaitable<Response> get_users(Context& context, Request request) {
   const bool one = request.part.contains("name");
   json::array rows;
-  for (const auto& row : co_await collect<inspect::User>(inspector, "")) {
+  const auto users = co_await collect<inspect::User>(context.inspector, "");
+  const auto catalog = context.catalog();
+  const bool has_kafka = catalog && kafka::is_enabled_on_any_node(*catalog);
+  for (const auto& row : users) {
     if (one && row.name != request.at("name")) continue;
     rows.push_back(json::object{{"name", row.name},
                                 {"password_hash", row.password_hash},
                                 {"hashing_algorithm", row.hashing_algorithm},
                                 {"tags", texts_json(row.tags)},
                                 {"limits", arguments_json(row.limits)}});
+    if (has_kafka && !row.password_hash.empty())
+      rows.back().get_object()["warren_scram"] = scram_state(*catalog, row.name);
   }
   if (one) co_return one_response(request, rows);
   co_return list_response(request, std::move(rows));
@@ -77,6 +94,33 @@ awaitable<Response> store_user(Context& context, const Request& request, catalog
                            (grants_api_access(known->tags) && !grants_api_access(user.tags)));
   if (revokes) return revoke_access(context, request, known->name, std::move(user));
   return answer_change(context, request, std::move(user));
+}
+
+// The keys of a password, or else valid imported keys, or else "".
+std::string scram_keys_for(const catalog::PutUser& put, const json::object& members) {
+  catalog::UserInfo user{put.name, put.password_hash, put.hashing_algorithm};
+  if (const std::string password = json_util::text_at(members, "password"); !password.empty())
+    return auth::make_scram_keys(user, password);
+  user.scram_keys = json_util::text_at(members, scram_keys_member);
+  return auth::scram_keys_of(user, auth::ScramHash::sha256) ? user.scram_keys : "";
+}
+
+// Users without a password also wait for the other thread, so that an import keeps its order.
+// REQUIRES: the references outlive the coroutine.
+awaitable<Response> store_with_scram_keys(Context& context, const Request& request,
+                                          catalog::PutUser user, const json::object& members) {
+  const bool allows_keys = context.catalog() && context.catalog()->allows(catalog::scram_level);
+  if (allows_keys)
+    user.scram_keys = co_await aside(context, [&] { return scram_keys_for(user, members); });
+  Response response = co_await store_user(context, request, user);
+  if (!user.scram_keys.empty() || !members.contains(scram_keys_member)) co_return response;
+  co_return with_warning(
+      std::move(response),
+      fmt::format(
+          "the SCRAM keys of user '{}' are ignored: {}", user.name,
+          allows_keys
+              ? "they do not belong to its password_hash; set its password again if it uses SCRAM"
+              : needs_level));
 }
 
 awaitable<Response> delete_user(Context& context, Request request) {
@@ -139,7 +183,7 @@ awaitable<Response> put_user(Context& context, Request request) {
                                                          json_util::text_at(*members, "password"));
     if (!problem.empty()) co_return bad_request(problem);
   }
-  const Response made = co_await store_user(context, request, std::move(user));
+  const Response made = co_await store_with_scram_keys(context, request, std::move(user), *members);
   if (made.status >= 300) co_return made;
   request.part["user"] = request.at("name");
   for (const auto& [name, value] : object_at(*members, "limits")) {

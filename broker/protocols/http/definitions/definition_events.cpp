@@ -186,7 +186,8 @@ void add_accounts(Events& events, const catalog::Changes& changes) {
   });
   events.add(changes.users, "user.created", "user.deleted");
   events.add_updates(changes.users, "user.password.changed", [](const User& a, const User& b) {
-    return a.password_hash != b.password_hash && !b.password_hash.empty();
+    return (a.password_hash != b.password_hash || a.scram_keys != b.scram_keys) &&
+           !b.password_hash.empty();
   });
   events.add_updates(changes.users, "user.password.cleared", [](const User& a, const User& b) {
     return !a.password_hash.empty() && b.password_hash.empty();

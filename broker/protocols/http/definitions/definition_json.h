@@ -27,6 +27,8 @@ constexpr std::string_view void_text = "undefined";
 constexpr std::string_view real_arguments = "warren_arguments";
 // The member of a binding that has its catalog::BindingInfo::hash_id, or else its queue's id.
 constexpr std::string_view hash_id_member = "warren_hash_id";
+// Only exports add this member to a user.
+constexpr std::string_view scram_keys_member = "warren_scram_keys";
 
 boost::json::object user_json(const catalog::Snapshot& catalog, const catalog::UserInfo& user);
 boost::json::object limits_json(const catalog::Snapshot& catalog, catalog::LimitOf of,

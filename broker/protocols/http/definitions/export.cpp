@@ -214,7 +214,11 @@ class Export {
     return out;
   }
 
-  Row user_row(const catalog::UserInfo& user) const { return user_json(catalog_, user); }
+  Row user_row(const catalog::UserInfo& user) const {
+    json::object row = user_json(catalog_, user);
+    if (!user.scram_keys.empty()) row[scram_keys_member] = user.scram_keys;
+    return row;
+  }
 
   Row vhost_row(const catalog::VhostInfo& vhost) const {
     const json::object all = metadata(vhost);

@@ -46,6 +46,9 @@ using asio::awaitable;
 // Entries imported concurrently. They share one disk sync, and take a few milliseconds of the
 // reactor.
 constexpr std::size_t window = 64;
+// The SCRAM keys of a password take milliseconds on the thread that also writes listings. The
+// workers therefore end after this many passwords, and new ones start when all have ended.
+constexpr std::size_t passwords_per_round = 8;
 constexpr Milliseconds progress_interval{2000};
 
 // Collects the errors and warnings of an import. All are logged; the response has the status of the
@@ -145,8 +148,8 @@ class Import : public std::enable_shared_from_this<Import> {
     for (const ImportKind& kind : import_kinds()) {
       kind_ = &kind;
       entries_ = Entries(file_, kind.name);
-      if (entries_.count() == 0) continue;
-      co_await await_value<bool>([this](auto done) { start_workers(std::move(done)); });
+      while (has_work())
+        co_await await_value<bool>([this](auto done) { start_workers(std::move(done)); });
     }
     // An entry that has timed out may still be applied, and its links must be paused then.
     if (!report_.is_over())
@@ -188,7 +191,10 @@ class Import : public std::enable_shared_from_this<Import> {
     }
   }
 
+  bool has_work() const { return entries_.taken() < entries_.count() && !report_.is_over(); }
+
   void start_workers(std::move_only_function<void(bool)> done) {
+    passwords_ = 0;
     // Vhosts are created one at a time, so that vhost_max is enforced.
     const std::size_t most = kind_->name == std::string_view("vhosts") ? 1
                              : file_.text                              ? file_.text->window(window)
@@ -202,7 +208,7 @@ class Import : public std::enable_shared_from_this<Import> {
   }
 
   static awaitable<void> work(std::shared_ptr<Import> self) {
-    while (self->entries_.taken() < self->entries_.count() && !self->report_.is_over()) {
+    while (self->has_work() && self->passwords_ < passwords_per_round) {
       self->log_progress();
       co_await self->import_next();
       // An entry that already exists never suspends, so yield to the reactor's clients.
@@ -213,6 +219,7 @@ class Import : public std::enable_shared_from_this<Import> {
   awaitable<void> import_next() {
     const std::size_t number = entries_.taken();
     const json::object members = entries_.take();
+    if (members.contains("password")) ++passwords_;
     ImportSteps entry = kind_->steps(*context_.catalog(), requester_, *file_.parsed, members);
     std::string what = entry.what;
     if (what.empty()) what = fmt::format("entry {} of {}", number + 1, kind_->name);
@@ -255,6 +262,7 @@ class Import : public std::enable_shared_from_this<Import> {
   const ImportKind* kind_ = nullptr;
   Entries entries_;
   std::size_t made_ = 0;
+  std::size_t passwords_ = 0;  // that the current workers have taken
   BootTime last_logged_;
   const bool checks_nacks_;
   std::string nack_warning_;

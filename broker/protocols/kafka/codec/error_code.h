@@ -76,6 +76,8 @@ enum class ErrorCode : std::int16_t {
   group_subscribed_to_topic = 86,
   invalid_record = 87,
   throttling_quota_exceeded = 89,
+  resource_not_found = 91,
+  duplicate_resource = 92,
   unknown_topic_id = 100,
   mismatched_endpoint_type = 114,
   unsupported_endpoint_type = 115,

@@ -8,6 +8,9 @@
 #include "broker/protocols/kafka/codec/messages/api_versions.h"
 #include "broker/protocols/kafka/codec/messages/sasl.h"
 
+// Users.
+#include "broker/protocols/kafka/codec/messages/scram_credentials.h"
+
 // Producers.
 #include "broker/protocols/kafka/codec/messages/produce.h"
 
@@ -62,6 +65,9 @@ void for_each_request(auto visit) {
   visit_requests<FindCoordinatorRequest, JoinGroupRequest, SyncGroupRequest, HeartbeatRequest,
                  LeaveGroupRequest, OffsetCommitRequest, OffsetFetchRequest, OffsetDeleteRequest,
                  DescribeGroupsRequest, ListGroupsRequest, DeleteGroupsRequest>(visit);
+
+  // Users.
+  visit_requests<DescribeUserScramCredentialsRequest>(visit);
 }
 
 }  // namespace warren::kafka

@@ -9,6 +9,7 @@
 
 #include "broker/auth/sasl.h"
 #include "broker/base/utf8.h"
+#include "broker/catalog/scram_level.h"
 #include "broker/protocols/kafka/codec/bearer_token.h"
 #include "broker/protocols/kafka/connection/request_table.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
@@ -18,6 +19,13 @@ namespace warren::kafka {
 namespace {
 
 constexpr std::string_view plain_mechanism = "PLAIN", bearer_mechanism = "OAUTHBEARER";
+constexpr std::string_view scram_256_mechanism = "SCRAM-SHA-256",
+                           scram_512_mechanism = "SCRAM-SHA-512";
+constexpr char malformed_sasl[] = "the SASL message is malformed";
+
+bool is_scram(std::string_view mechanism) {
+  return mechanism == scram_256_mechanism || mechanism == scram_512_mechanism;
+}
 
 // For listings and the log.
 std::string client_supplied_name(std::string_view name) {
@@ -35,20 +43,35 @@ ApiVersionsResponse served_api_versions(ErrorCode error) {
 struct SaslLogin {
   auth::Credentials credentials;
   std::optional<std::string> vhost;
+  std::string last_message{};  // for the client, if it is accepted
 };
 
 // The name may be "vhost:name". The first colon counts, so that a user's name may have one too.
-std::optional<SaslLogin> read_plain_login(std::string_view message,
-                                          const net::ConnectionInfo& connection) {
-  static const std::vector<auth::SaslMechanism> builtin = auth::builtin_sasl_mechanisms();
-  const auto step = auth::find_mechanism(builtin, plain_mechanism)->begin(connection)(message);
-  if (!step) return std::nullopt;
-  SaslLogin login{std::get<auth::Credentials>(*step)};
+SaslLogin split_vhost(auth::Credentials credentials) {
+  SaslLogin login{std::move(credentials)};
   std::string& user = login.credentials.user;
   if (const std::size_t colon = user.find(':'); colon != std::string::npos) {
     login.vhost = user.substr(0, colon);
     user.erase(0, colon + 1);
   }
+  return login;
+}
+
+std::optional<SaslLogin> read_plain_login(std::string_view message,
+                                          const net::ConnectionInfo& connection) {
+  static const std::vector<auth::SaslMechanism> builtin = auth::builtin_sasl_mechanisms();
+  const auto step = auth::find_mechanism(builtin, plain_mechanism)->begin(connection)(message);
+  if (!step) return std::nullopt;
+  return split_vhost(std::get<auth::Credentials>(*step));
+}
+
+std::optional<SaslLogin> read_scram_login(std::string_view message,
+                                          const auth::ScramExchange& exchange) {
+  const std::optional<auth::ScramProof> proof = exchange.read_proof(message);
+  if (!proof) return std::nullopt;
+  SaslLogin login =
+      split_vhost({.user = exchange.name(), .proof = auth::Proof::scram, .scram = *proof});
+  login.last_message = exchange.server_final(*proof);
   return login;
 }
 
@@ -104,12 +127,21 @@ void Handshake::refuse_api_version(std::int32_t correlation_id) {
 
 void Handshake::run(const Call<SaslHandshakeRequest>& call) {
   std::vector<std::string> offered{std::string(plain_mechanism)};
+  const bool allows_scram = context_.catalog().allows(catalog::scram_level);
+  if (allows_scram) {
+    offered.emplace_back(scram_256_mechanism);
+    offered.emplace_back(scram_512_mechanism);
+  }
   if (context_.settings.accepts_tokens) offered.emplace_back(bearer_mechanism);
   const std::string wanted = client_supplied_name(call.request().mechanism);
   const auto refuse = [&](ErrorCode error, const std::string& reason) {
     call.answer({error, offered});
     context_.fail(reason);
   };
+  if (is_scram(wanted) && !allows_scram)
+    return refuse(ErrorCode::unsupported_sasl_mechanism,
+                  "SCRAM needs a finalized upgrade: run 'warrenctl enable_feature_flag all' once "
+                  "all nodes have this version, and then set the user's password again");
   if (std::ranges::count(offered, wanted) == 0)
     return refuse(ErrorCode::unsupported_sasl_mechanism,
                   fmt::format("the SASL mechanism '{}' is not supported: use {}", wanted,
@@ -128,38 +160,61 @@ void Handshake::run(const Call<SaslAuthenticateRequest>& call) {
     call.answer({ErrorCode::illegal_sasl_state, reason});
     return context_.fail(reason);
   }
-  check_message(call.request().data.view(), [this, call](const auto& refusal) {
-    if (!refusal) return call.answer({.session_lifetime_ms = session_lifetime_ms()});
+  check_message(call.request().data.view(), [this, call](const auto& refusal, const auto& data) {
+    if (!refusal)
+      return call.answer(
+          {.data = Bytes::copy_of(data), .session_lifetime_ms = session_lifetime_ms()});
     if (!refusal->for_client.empty())
       call.answer(
           {ErrorCode::sasl_authentication_failed, "Authentication failed: " + refusal->for_client});
   });
 }
 
-// The answer is an empty frame, and there is no way to report an error.
+// There is no way to report an error.
 void Handshake::on_bare_message(const Bytes& message) {
-  check_message(message.view(), [this](const auto& refusal) {
+  check_message(message.view(), [this](const auto& refusal, const std::string& data) {
     if (refusal) return;
-    Pieces empty_frame;
-    Writer(empty_frame, 0, false)(std::uint32_t{0});
-    output_.send(std::move(empty_frame));
+    Pieces frame;
+    Writer(frame, 0, false)(Bytes::copy_of(data));
+    output_.send(std::move(frame));
   });
 }
 
-void Handshake::check_message(std::string_view message, Authenticator::Decided decided) {
-  const auto finish = [this,
-                       decided = std::move(decided)](const std::optional<LoginRefusal>& refusal) {
-    step_ = Step::idle;
-    decided(refusal);
-    if (refusal) context_.fail(fmt::format("SASL {}: {}", mechanism_, refusal->reason));
-  };
-  std::optional<SaslLogin> login = mechanism_ == plain_mechanism
-                                       ? read_plain_login(message, connection_)
-                                       : read_bearer_login(message);
-  constexpr char malformed[] = "the SASL message is malformed";
-  if (!login) return finish(LoginRefusal{malformed, malformed});
-  authenticator_.authenticate(login->credentials, login->vhost.value_or(context_.listener.vhost),
-                              finish);
+void Handshake::check_message(std::string_view message, const Reply& reply) {
+  std::optional<SaslLogin> login;
+  if (mechanism_ == plain_mechanism)
+    login = read_plain_login(message, connection_);
+  else if (mechanism_ == bearer_mechanism)
+    login = read_bearer_login(message);
+  else if (scram_)
+    login = read_scram_login(message, *std::exchange(scram_, nullptr));
+  else
+    return begin_scram(message, reply);
+  if (!login) return end_sasl(reply, "", LoginRefusal{malformed_sasl, malformed_sasl});
+  authenticator_.authenticate(
+      login->credentials, login->vhost.value_or(context_.listener.vhost),
+      std::bind_front(&Handshake::end_sasl, this, reply, login->last_message));
+}
+
+// Every name gets a challenge, so that the client does not learn which users exist.
+void Handshake::begin_scram(std::string_view message, const Reply& reply) {
+  const auto hash =
+      mechanism_ == scram_256_mechanism ? auth::ScramHash::sha256 : auth::ScramHash::sha512;
+  std::optional<auth::ScramExchange> exchange = auth::ScramExchange::begin(hash, message);
+  if (!exchange) return end_sasl(reply, "", LoginRefusal{malformed_sasl, malformed_sasl});
+  scram_ = std::make_unique<auth::ScramExchange>(*std::move(exchange));
+  const std::string name = split_vhost({scram_->name()}).credentials.user;
+  auth::ScramKeys keys = auth::ScramKeys::decoy(name, context_.catalog().cluster_id());
+  if (const catalog::UserInfo* user = context_.catalog().user(name))
+    keys = auth::scram_keys_of(*user, hash).value_or(keys);
+  reply(std::nullopt, scram_->server_first(std::move(keys), auth::make_scram_nonce()));
+}
+
+void Handshake::end_sasl(const Reply& reply, const std::string& data,
+                         const std::optional<LoginRefusal>& refusal) {
+  step_ = Step::idle;
+  reply(refusal, refusal ? "" : data);
+  if (refusal) context_.fail(fmt::format("SASL {}: {}", mechanism_, refusal->reason));
 }
 
 std::int64_t Handshake::session_lifetime_ms() const {

@@ -5,10 +5,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "broker/auth/scram/scram_exchange.h"
 #include "broker/protocols/kafka/call.h"
 #include "broker/protocols/kafka/codec/messages/api_versions.h"
 #include "broker/protocols/kafka/codec/messages/sasl.h"
@@ -33,7 +35,7 @@ class Handshake {
 
   // True between a SaslHandshake and the end of its login. No other request may start then.
   bool is_in_sasl() const { return step_ != Step::idle; }
-  // After SaslHandshake 0, the next frame is the mechanism's message without a header.
+  // After SaslHandshake 0, the mechanism's messages are frames without a header.
   bool expects_bare_message() const { return step_ == Step::bare_message; }
   void on_bare_message(const Bytes& message);
 
@@ -50,9 +52,14 @@ class Handshake {
 
  private:
   enum class Step : std::uint8_t { idle, bare_message, authenticate };
+  // Answers one message of the client. `data` is empty after a refusal.
+  using Reply = std::function<void(const std::optional<LoginRefusal>&, const std::string& data)>;
 
   bool has_certificate_login() const;
-  void check_message(std::string_view message, Authenticator::Decided decided);
+  void check_message(std::string_view message, const Reply& reply);
+  void begin_scram(std::string_view message, const Reply& reply);
+  void end_sasl(const Reply& reply, const std::string& data,
+                const std::optional<LoginRefusal>& refusal);
   std::int64_t session_lifetime_ms() const;
 
   ConnectionContext& context_;
@@ -62,6 +69,7 @@ class Handshake {
   const std::uint64_t connected_at_ms_;
   std::optional<std::string> client_id_;  // unset before the first request
   std::string software_name_, software_version_, mechanism_;
+  std::unique_ptr<auth::ScramExchange> scram_;  // between its two rounds
   Step step_ = Step::idle;
 };
 

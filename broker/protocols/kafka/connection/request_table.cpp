@@ -27,6 +27,8 @@ std::size_t count_names(const auto& message) {
   if constexpr (requires { message.topics->size(); })
     count += message.topics ? message.topics->size() : 0;
   if constexpr (requires { message.topics.size(); }) count += message.topics.size();
+  if constexpr (requires { message.users->size(); })
+    count += message.users ? message.users->size() : 0;
   if constexpr (requires { message.names.size(); }) count += message.names.size();
   if constexpr (requires { message.resources.size(); }) count += message.resources.size();
   if constexpr (requires { message.keys.size(); }) count += message.keys.size();

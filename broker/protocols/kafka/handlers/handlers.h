@@ -44,6 +44,9 @@ void handle(const Call<struct DescribeGroupsRequest>& call);
 void handle(const Call<struct ListGroupsRequest>& call);
 void handle(const Call<struct DeleteGroupsRequest>& call);
 
+// Users.
+void handle(const Call<struct DescribeUserScramCredentialsRequest>& call);
+
 // The connection itself.
 void handle(const Call<struct ApiVersionsRequest>& call);
 void handle(const Call<struct SaslHandshakeRequest>& call);

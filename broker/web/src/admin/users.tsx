@@ -22,7 +22,14 @@ interface User {
   password_hash: string;
   hashing_algorithm: string;
   limits: FieldTable;
+  warren_scram?: keyof typeof scramStates;
 }
+
+const scramStates = {
+  ready: "Available",
+  needs_password: "Set the password again to use SCRAM. It may stay the same.",
+  needs_upgrade: "Enable all feature flags, and then set the password again.",
+};
 
 const knownTags = {
   management: "Uses this UI in their own virtual hosts",
@@ -170,6 +177,7 @@ export function UserPage({ name }: { name: string }) {
               values={{
                 Tags: user.tags.join(", "),
                 "Has a password": user.password_hash !== "",
+                "SCRAM for Kafka": user.warren_scram && scramStates[user.warren_scram],
                 Limits: <InlineFields table={user.limits} />,
               }}
             />

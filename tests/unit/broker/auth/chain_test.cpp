@@ -41,6 +41,17 @@ TEST_F(AuthChain, TheFirstBackendThatAcceptsDeterminesTheIdentity) {
   EXPECT_EQ(log_in({"anna", "external"}), "anna: management");
 }
 
+TEST_F(AuthChain, ScramNeverReachesABackendThatCannotVerifyIt) {
+  std::string reason;
+  const Chain external({directory_});
+  external.authenticate({"anna", "", Proof::scram}, {}, [&](const Result<Identity>& user) {
+    reason = user ? "" : user.error().text;
+  });
+  EXPECT_TRUE(reason.starts_with("only the back end 'internal' can verify SCRAM")) << reason;
+  EXPECT_EQ(log_in({"bert", "", Proof::scram}), "user 'bert' has no password");
+  EXPECT_EQ(directory_->requests, 0);
+}
+
 TEST_F(AuthChain, OnlyLoginsThatNoOtherBackendAcceptsWaitForOneThatHangs) {
   struct Hanging final : Backend {
     void authenticate(const Credentials&, const net::ConnectionInfo&, LoginCallback done) override {

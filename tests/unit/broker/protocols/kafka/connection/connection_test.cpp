@@ -462,7 +462,7 @@ TEST_F(KafkaConnection, AClientThatHasBegunSaslIsNotAnonymous) {
   EXPECT_EQ(expect<SaslAuthenticateRequest>().error, ErrorCode::illegal_sasl_state);
 }
 
-TEST_F(KafkaConnection, ScramIsRefusedWithTheMechanismsThatWork) {
+TEST_F(KafkaConnection, BelowItsLevelScramIsRefusedWithTheMechanismsThatWork) {
   connect();
   peer_->send(frame(SaslHandshakeRequest{"SCRAM-SHA-512"}));
   const SaslHandshakeResponse response = expect<SaslHandshakeRequest>();
