@@ -36,7 +36,7 @@ std::string client_supplied_name(std::string_view name) {
 ApiVersionsResponse served_api_versions(ErrorCode error) {
   ApiVersionsResponse response{error};
   for (const RequestType& type : request_types())
-    response.apis.push_back({type.api.key, type.api.advertised_min, type.api.max});
+    response.apis.push_back({type.api.key, type.api.advertised_min, type.api.advertised_max});
   return response;
 }
 

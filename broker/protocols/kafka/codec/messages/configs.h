@@ -41,9 +41,14 @@ struct DescribeConfigsResponse {
     ConfigType type = ConfigType::text;
     std::vector<Synonym> synonyms;  // in the order of their precedence
     std::optional<std::string_view> documentation;
+    bool is_default = false;  // replaces the source in version 0
 
     static void fields(auto& self, auto& io) {
-      io(self.name, self.value, self.is_read_only, self.source, self.is_sensitive, self.synonyms);
+      io(self.name, self.value, self.is_read_only);
+      io.until(0, self.is_default);
+      io.since(1, self.source);
+      io(self.is_sensitive);
+      io.since(1, self.synonyms);
       io.since(3, self.type, self.documentation);
     }
   };
@@ -66,7 +71,7 @@ struct DescribeConfigsResponse {
 };
 
 struct DescribeConfigsRequest {
-  static constexpr Api api{.key = 32, .name = "DescribeConfigs", .min = 1, .max = 4, .flexible = 4};
+  static constexpr Api api{.key = 32, .name = "DescribeConfigs", .min = 0, .max = 4, .flexible = 4};
   using Response = DescribeConfigsResponse;
 
   struct Resource {
@@ -81,7 +86,8 @@ struct DescribeConfigsRequest {
   bool wants_synonyms = false, wants_documentation = false;
 
   static void fields(auto& self, auto& io) {
-    io(self.resources, self.wants_synonyms);
+    io(self.resources);
+    io.since(1, self.wants_synonyms);
     io.since(3, self.wants_documentation);
   }
 };

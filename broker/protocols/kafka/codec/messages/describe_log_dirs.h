@@ -52,7 +52,7 @@ struct DescribeLogDirsResponse {
 };
 
 struct DescribeLogDirsRequest {
-  static constexpr Api api{.key = 35, .name = "DescribeLogDirs", .min = 1, .max = 4, .flexible = 2};
+  static constexpr Api api{.key = 35, .name = "DescribeLogDirs", .min = 0, .max = 4, .flexible = 2};
   using Response = DescribeLogDirsResponse;
 
   struct Topic {

@@ -36,8 +36,13 @@ struct FetchResponse {
   struct Topic {
     std::string_view name;
     std::vector<Partition> partitions;
+    Uuid id{};
 
-    static void fields(auto& self, auto& io) { io(self.name, self.partitions); }
+    static void fields(auto& self, auto& io) {
+      io.until(12, self.name);
+      io.since(13, self.id);
+      io(self.partitions);
+    }
   };
 
   std::int32_t throttle_time_ms = 0;
@@ -53,8 +58,12 @@ struct FetchResponse {
 };
 
 struct FetchRequest {
-  static constexpr Api api{.key = 1, .name = "Fetch", .min = 4, .max = 12, .flexible = 12};
+  // Later versions name topics by their ids, and are for clients that do not negotiate. With ids,
+  // some consumers stop for good when their topic is created again.
+  static constexpr Api api{
+      .key = 1, .name = "Fetch", .min = 4, .max = 17, .flexible = 12, .advertised_max = 12};
   using Response = FetchResponse;
+  static constexpr Version topic_ids_version = 13;
 
   struct Partition {
     std::int32_t index = 0;
@@ -76,14 +85,24 @@ struct FetchRequest {
   struct Topic {
     std::string_view name;
     std::vector<Partition> partitions;
+    Uuid id{};
 
-    static void fields(auto& self, auto& io) { io(self.name, self.partitions); }
+    static void fields(auto& self, auto& io) {
+      io.until(12, self.name);
+      io.since(13, self.id);
+      io(self.partitions);
+    }
   };
   struct ForgottenTopic {
     std::string_view name;
     std::vector<std::int32_t> partitions;
+    Uuid id{};
 
-    static void fields(auto& self, auto& io) { io(self.name, self.partitions); }
+    static void fields(auto& self, auto& io) {
+      io.until(12, self.name);
+      io.since(13, self.id);
+      io(self.partitions);
+    }
   };
 
   std::int32_t replica_id = -1;
@@ -96,7 +115,8 @@ struct FetchRequest {
   std::string_view rack;
 
   static void fields(auto& self, auto& io) {
-    io(self.replica_id, self.max_wait_ms, self.min_bytes, self.max_bytes, self.isolation_level);
+    io.until(14, self.replica_id);
+    io(self.max_wait_ms, self.min_bytes, self.max_bytes, self.isolation_level);
     io.since(7, self.session_id, self.session_epoch);
     io(self.topics);
     io.since(7, self.forgotten_topics);

@@ -42,7 +42,7 @@ struct FindCoordinatorResponse {
 };
 
 struct FindCoordinatorRequest {
-  static constexpr Api api{.key = 10, .name = "FindCoordinator", .min = 0, .max = 4, .flexible = 3};
+  static constexpr Api api{.key = 10, .name = "FindCoordinator", .min = 0, .max = 6, .flexible = 3};
   using Response = FindCoordinatorResponse;
   enum class KeyType : std::int8_t { group, transaction };
 

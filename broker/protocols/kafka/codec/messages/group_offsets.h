@@ -37,7 +37,7 @@ struct OffsetCommitResponse {
 };
 
 struct OffsetCommitRequest {
-  static constexpr Api api{.key = 8, .name = "OffsetCommit", .min = 2, .max = 9, .flexible = 8};
+  static constexpr Api api{.key = 8, .name = "OffsetCommit", .min = 0, .max = 9, .flexible = 8};
   using Response = OffsetCommitResponse;
 
   struct Partition {
@@ -45,10 +45,12 @@ struct OffsetCommitRequest {
     std::int32_t leader_epoch = -1;
     std::int64_t offset = 0;
     std::optional<std::string_view> metadata;
+    std::int64_t timestamp_ms = -1;  // ignored: retention counts from the commit's arrival
 
     static void fields(auto& self, auto& io) {
       io(self.index, self.offset);
       io.since(6, self.leader_epoch);
+      io.between(1, 1, self.timestamp_ms);
       io(self.metadata);
     }
   };
@@ -67,9 +69,10 @@ struct OffsetCommitRequest {
   std::vector<Topic> topics;
 
   static void fields(auto& self, auto& io) {
-    io(self.group, self.generation, self.member_id);
+    io(self.group);
+    io.since(1, self.generation, self.member_id);
     io.since(7, self.instance_id);
-    io.until(4, self.retention_ms);
+    io.between(2, 4, self.retention_ms);
     io(self.topics);
   }
 };
@@ -115,7 +118,7 @@ struct OffsetFetchResponse {
 };
 
 struct OffsetFetchRequest {
-  static constexpr Api api{.key = 9, .name = "OffsetFetch", .min = 1, .max = 9, .flexible = 6};
+  static constexpr Api api{.key = 9, .name = "OffsetFetch", .min = 0, .max = 9, .flexible = 6};
   using Response = OffsetFetchResponse;
 
   struct Topic {

@@ -16,9 +16,12 @@ struct ListOffsetsResponse {
     ErrorCode error = ErrorCode::none;
     std::int64_t timestamp_ms = -1, offset = -1;
     std::int32_t leader_epoch = -1;
+    std::vector<std::int64_t> offsets{};  // of version 0, in descending order
 
     static void fields(auto& self, auto& io) {
-      io(self.index, self.error, self.timestamp_ms, self.offset);
+      io(self.index, self.error);
+      io.until(0, self.offsets);
+      io.since(1, self.timestamp_ms, self.offset);
       io.since(4, self.leader_epoch);
     }
   };
@@ -39,20 +42,24 @@ struct ListOffsetsResponse {
 };
 
 struct ListOffsetsRequest {
-  static constexpr Api api{.key = 2, .name = "ListOffsets", .min = 1, .max = 7, .flexible = 6};
+  static constexpr Api api{.key = 2, .name = "ListOffsets", .min = 0, .max = 9, .flexible = 6};
   using Response = ListOffsetsResponse;
   // These stand in place of a time. The last one needs version 7.
   static constexpr std::int64_t latest = -1, earliest = -2, highest_timestamp = -3;
+  // These concern tiered storage, and need the versions 8 and 9.
+  static constexpr std::int64_t earliest_local = -4, latest_tiered = -5;
 
   struct Partition {
     std::int32_t index = 0;
     std::int32_t current_leader_epoch = -1;
     std::int64_t timestamp_ms = latest;
+    std::int32_t max_offsets = 1;
 
     static void fields(auto& self, auto& io) {
       io(self.index);
       io.since(4, self.current_leader_epoch);
       io(self.timestamp_ms);
+      io.until(0, self.max_offsets);
     }
   };
   struct Topic {

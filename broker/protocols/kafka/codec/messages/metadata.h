@@ -151,15 +151,16 @@ struct DescribeAclsResponse {
 };
 
 struct DescribeAclsRequest {
-  static constexpr Api api{.key = 29, .name = "DescribeAcls", .min = 1, .max = 3, .flexible = 2};
+  static constexpr Api api{.key = 29, .name = "DescribeAcls", .min = 0, .max = 3, .flexible = 2};
   using Response = DescribeAclsResponse;
 
   std::int8_t resource_type = 0, pattern_type = 0, operation = 0, permission_type = 0;
   std::optional<std::string_view> resource_name, principal, host;
 
   static void fields(auto& self, auto& io) {
-    io(self.resource_type, self.resource_name, self.pattern_type, self.principal, self.host,
-       self.operation, self.permission_type);
+    io(self.resource_type, self.resource_name);
+    io.since(1, self.pattern_type);
+    io(self.principal, self.host, self.operation, self.permission_type);
   }
 };
 

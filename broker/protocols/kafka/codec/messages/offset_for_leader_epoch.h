@@ -19,7 +19,9 @@ struct OffsetForLeaderEpochResponse {
     std::int64_t end_offset = -1;
 
     static void fields(auto& self, auto& io) {
-      io(self.error, self.index, self.leader_epoch, self.end_offset);
+      io(self.error, self.index);
+      io.since(1, self.leader_epoch);
+      io(self.end_offset);
     }
   };
   struct Topic {
@@ -32,12 +34,15 @@ struct OffsetForLeaderEpochResponse {
   std::int32_t throttle_time_ms = 0;
   std::vector<Topic> topics;
 
-  static void fields(auto& self, auto& io) { io(self.throttle_time_ms, self.topics); }
+  static void fields(auto& self, auto& io) {
+    io.since(2, self.throttle_time_ms);
+    io(self.topics);
+  }
 };
 
 struct OffsetForLeaderEpochRequest {
   static constexpr Api api{
-      .key = 23, .name = "OffsetForLeaderEpoch", .min = 2, .max = 4, .flexible = 4};
+      .key = 23, .name = "OffsetForLeaderEpoch", .min = 0, .max = 4, .flexible = 4};
   using Response = OffsetForLeaderEpochResponse;
 
   struct Partition {
@@ -45,7 +50,9 @@ struct OffsetForLeaderEpochRequest {
     std::int32_t current_leader_epoch = -1, leader_epoch = -1;
 
     static void fields(auto& self, auto& io) {
-      io(self.index, self.current_leader_epoch, self.leader_epoch);
+      io(self.index);
+      io.since(2, self.current_leader_epoch);
+      io(self.leader_epoch);
     }
   };
   struct Topic {

@@ -56,7 +56,7 @@ struct ProduceRequest {
   static constexpr Api api{.key = produce_key,
                            .name = "Produce",
                            .min = 3,
-                           .max = 9,
+                           .max = 11,
                            .flexible = 9,
                            .advertised_min = 0};
   using Response = ProduceResponse;
@@ -97,7 +97,7 @@ struct InitProducerIdResponse {
 };
 
 struct InitProducerIdRequest {
-  static constexpr Api api{.key = 22, .name = "InitProducerId", .min = 0, .max = 4, .flexible = 2};
+  static constexpr Api api{.key = 22, .name = "InitProducerId", .min = 0, .max = 5, .flexible = 2};
   using Response = InitProducerIdResponse;
 
   std::optional<std::string_view> transactional_id;

@@ -37,7 +37,8 @@ struct CreateTopicsResponse {
     static void fields(auto& self, auto& io) {
       io(self.name);
       io.since(7, self.id);
-      io(self.error, self.message);
+      io(self.error);
+      io.since(1, self.message);
       io.since(5, self.partitions, self.replication_factor, self.configs);
     }
   };
@@ -45,11 +46,14 @@ struct CreateTopicsResponse {
   std::int32_t throttle_time_ms = 0;
   std::vector<Topic> topics;
 
-  static void fields(auto& self, auto& io) { io(self.throttle_time_ms, self.topics); }
+  static void fields(auto& self, auto& io) {
+    io.since(2, self.throttle_time_ms);
+    io(self.topics);
+  }
 };
 
 struct CreateTopicsRequest {
-  static constexpr Api api{.key = 19, .name = "CreateTopics", .min = 2, .max = 7, .flexible = 5};
+  static constexpr Api api{.key = 19, .name = "CreateTopics", .min = 0, .max = 7, .flexible = 5};
   using Response = CreateTopicsResponse;
 
   struct Assignment {
@@ -75,7 +79,8 @@ struct CreateTopicsRequest {
   bool only_validates = false;
 
   static void fields(auto& self, auto& io) {
-    io(self.topics, self.timeout_ms, self.only_validates);
+    io(self.topics, self.timeout_ms);
+    io.since(1, self.only_validates);
   }
 };
 
@@ -139,11 +144,14 @@ struct DeleteTopicsResponse {
   std::int32_t throttle_time_ms = 0;
   std::vector<Topic> topics;
 
-  static void fields(auto& self, auto& io) { io(self.throttle_time_ms, self.topics); }
+  static void fields(auto& self, auto& io) {
+    io.since(1, self.throttle_time_ms);
+    io(self.topics);
+  }
 };
 
 struct DeleteTopicsRequest {
-  static constexpr Api api{.key = 20, .name = "DeleteTopics", .min = 1, .max = 6, .flexible = 4};
+  static constexpr Api api{.key = 20, .name = "DeleteTopics", .min = 0, .max = 6, .flexible = 4};
   using Response = DeleteTopicsResponse;
 
   struct Topic {

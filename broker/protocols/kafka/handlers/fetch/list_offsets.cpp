@@ -28,6 +28,23 @@ void set_listed_offset(ListOffsetsResponse::Partition& out, Ordinal offset,
   out.leader_epoch = epochs.at(offset);
 }
 
+// Version 0 lists the boundaries of segments, from the requested time backwards. A partition is
+// described as if it had one segment before that time.
+void list_boundaries(const ListOffsetsRequest& request, ListOffsetsResponse& response) {
+  for (std::size_t topic = 0; topic < request.topics.size(); ++topic) {
+    auto asked = request.topics[topic].partitions.begin();
+    for (ListOffsetsResponse::Partition& out : response.topics[topic].partitions) {
+      const std::int32_t wanted = (asked++)->max_offsets;
+      if (out.error != ErrorCode::none || wanted < 1) {
+        out.offsets.clear();
+        continue;
+      }
+      if (out.offset >= 0) out.offsets.front() = out.offset;
+      if (wanted == 1 || out.offsets.front() == out.offsets.back()) out.offsets.pop_back();
+    }
+  }
+}
+
 // Owns a connection's current ListOffsets from when the extents are known.
 class OffsetLister final : public ConnectionPart {
  public:
@@ -79,6 +96,12 @@ void OffsetLister::answer_or_ask(std::int64_t time, const PartitionState& state,
                                  ListOffsetsResponse::Partition& out) {
   out.error = state.error;
   if (state.has_failed()) return;
+  if (time == ListOffsetsRequest::latest_tiered && call_->version() >= 9) return;
+  if (time == ListOffsetsRequest::earliest_local && call_->version() >= 8)
+    time = ListOffsetsRequest::earliest;
+  if (call_->version() == 0)
+    out.offsets = {static_cast<std::int64_t>(state.extent->end.value),
+                   static_cast<std::int64_t>(state.extent->first.value)};
   const service::LogExtent& extent = *state.extent;
   if (time == ListOffsetsRequest::latest) return set_listed_offset(out, extent.end, state.epochs);
   if (time == ListOffsetsRequest::earliest)
@@ -137,6 +160,7 @@ void OffsetLister::finish() {
   searches_.clear();
   questions_ = std::vector<Question>();
   started_ = 0;
+  if (call_->version() == 0) list_boundaries(call_->request(), response_);
   std::exchange(call_, std::nullopt)->answer(std::exchange(response_, {}));
 }
 

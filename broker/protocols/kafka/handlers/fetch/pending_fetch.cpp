@@ -184,6 +184,10 @@ FetchResponse::Partition PendingFetch::describe(std::size_t slot) const {
 FetchResponse::Partition PendingFetch::report(std::size_t slot, Served& served) {
   const auto found = served.find(slot);
   FetchResponse::Partition out = found == served.end() ? describe(slot) : std::move(found->second);
+  if (out.error == ErrorCode::unknown_topic_or_partition &&
+      call_.version() >= FetchRequest::topic_ids_version &&
+      session_->set().members()[slot].topic->empty())
+    out.error = ErrorCode::unknown_topic_id;
   session_->note_report(slot, out);
   return out;
 }
@@ -193,6 +197,7 @@ void PendingFetch::report_all(Served& served, FetchResponse& response) {
   response.topics.reserve(call_.request().topics.size());
   for (const FetchRequest::Topic& topic : call_.request().topics) {
     auto& partitions = response.topics.emplace_back(topic.name).partitions;
+    response.topics.back().id = topic.id;
     partitions.reserve(topic.partitions.size());
     while (partitions.size() < topic.partitions.size())
       partitions.push_back(report(wrap_around(next++, states_.size()), served));

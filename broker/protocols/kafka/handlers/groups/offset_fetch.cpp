@@ -165,7 +165,7 @@ void handle(const Call<OffsetFetchRequest>& call) {
   if (call.version() < several_fetched_groups_version)
     request.groups.push_back(std::move(request.only));
   if (call.version() < offset_fetch_error_version && !request.groups.front().topics)
-    return call.context().fail("an OffsetFetch request of version 1 must name its topics");
+    return call.context().fail("an OffsetFetch request of version 0 or 1 must name its topics");
   std::set<std::string_view> seen;
   std::erase_if(request.groups, [&](const auto& group) { return !seen.insert(group.name).second; });
   if (count_requested_offsets(request) > max_requested_offsets)

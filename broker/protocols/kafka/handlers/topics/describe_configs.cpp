@@ -46,6 +46,7 @@ DescribedConfig topic_config_of(catalog::DescribedSetting setting,
       .name = info.name, .value = std::move(setting.value), .type = config_type_of(info.type)};
   if (setting.source == catalog::SettingSource::topic) config.source = ConfigSource::topic;
   if (setting.source == catalog::SettingSource::stream) config.source = ConfigSource::static_broker;
+  config.is_default = config.source != ConfigSource::topic;
   if (request.wants_documentation)
     config.documentation =
         info.effect.empty() ? "It is remembered, and has no effect." : info.effect;
