@@ -1,11 +1,13 @@
 #include "broker/protocols/kafka/permission_check.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "broker/catalog/account_ids.h"
 #include "broker/catalog/topics/topic_directory.h"
 
 namespace warren::kafka {
@@ -30,7 +32,28 @@ Result<void> check_sees_topic(const ConnectionContext& context, std::string_view
   return check(catalog::partition_name(name, 0)) ? Result<void>() : check(name);
 }
 
+bool has_monitoring_tag(const std::vector<std::string>& tags) {
+  return std::ranges::any_of(
+      tags, [](const std::string& tag) { return tag == "monitoring" || tag == "administrator"; });
+}
+
+// For a user of the catalog, the loss of the tag or of the vhost applies to the next request.
+bool monitors_vhost(const ConnectionContext& context) {
+  const auth::Identity& user = context.client.login().user();
+  const catalog::Snapshot& catalog = context.catalog();
+  if (user.verified_at && !catalog::is_same_user(catalog, user.name, *user.verified_at))
+    return false;
+  if (user.authorizer) return has_monitoring_tag(user.tags);
+  const catalog::UserInfo* stored = catalog.user(user.name);
+  return stored != nullptr && has_monitoring_tag(stored->tags) &&
+         catalog.permission(user.name, context.vhost()) != nullptr;
+}
+
 Result<void> check_one_permission(const ConnectionContext& context, const Permission& permission) {
+  const bool only_describes = permission.right == Right::inspect ||
+                              permission.right == Right::any ||
+                              permission.right == Right::see_topic;
+  if (only_describes && monitors_vhost(context)) return {};
   if (permission.right == Right::see_topic) return check_sees_topic(context, permission.name);
   service::Login& login = context.client.login();
   if (permission.right == Right::any)

@@ -24,10 +24,11 @@ ExtentQuery::ExtentQuery(ConnectionContext& context)
 
 void ExtentQuery::start(PartitionStates states, bool finds_times, Then then) {
   then_ = std::move(then);
-  check_readable(context_, std::move(states), [this, finds_times](PartitionStates checked) {
+  const auto on_checked = [this, finds_times](PartitionStates checked) {
     states_ = std::move(checked);
     survey(finds_times);
-  });
+  };
+  check_readable(context_, std::move(states), on_checked, Right::inspect);
 }
 
 void ExtentQuery::survey(bool finds_times) {

@@ -22,7 +22,7 @@ class ExtentQuery final : public ConnectionPart {
   ExtentQuery(const ExtentQuery&) = delete;
   ExtentQuery& operator=(const ExtentQuery&) = delete;
 
-  // First checks that the user may read them. Each partition then gets an extent or an error.
+  // First checks that the user may inspect them. Each partition then gets an extent or an error.
   // `then` does not run if the connection closes. REQUIRES: as for check_readable().
   void start(PartitionStates states, bool finds_times, Then then);
 

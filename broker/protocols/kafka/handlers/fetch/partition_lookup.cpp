@@ -5,8 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "broker/protocols/kafka/permission_check.h"
-
 namespace warren::kafka {
 
 PartitionState partition_state_of(const catalog::QueueInfo* stream) {
@@ -34,12 +32,12 @@ bool admits_partitions(ConnectionContext& context, std::size_t count) {
 }
 
 void check_readable(ConnectionContext& context, PartitionStates states,
-                    std::function<void(PartitionStates)> then) {
+                    std::function<void(PartitionStates)> then, Right right) {
   const catalog::Snapshot& catalog = context.catalog();
   std::vector<Permission> permissions;
   permissions.reserve(states.size());
   for (const PartitionState& state : states)
-    permissions.push_back(state.stream ? Permission{Right::read, catalog.queue(state.stream)->name}
+    permissions.push_back(state.stream ? Permission{right, catalog.queue(state.stream)->name}
                                        : Permission{Right::see_topic, state.missing_from});
   auto decided = [states = std::move(states),
                   then = std::move(then)](const Verdicts& verdicts) mutable {

@@ -10,6 +10,7 @@
 #include "broker/catalog/topics/topic_directory.h"
 #include "broker/protocols/kafka/connection_context.h"
 #include "broker/protocols/kafka/handlers/fetch/partition_state.h"
+#include "broker/protocols/kafka/permission_check.h"
 
 namespace warren::kafka {
 
@@ -51,7 +52,7 @@ std::optional<PartitionStates> find_partitions(ConnectionContext& context, const
 // as for check_permissions().
 // REQUIRES: they were found in the present catalog.
 void check_readable(ConnectionContext& context, PartitionStates states,
-                    std::function<void(PartitionStates)> then);
+                    std::function<void(PartitionStates)> then, Right right = Right::read);
 
 // Applies a newer catalog: deletions, restores, pauses and revoked permissions. A partition stays
 // readable while its authorizer has not decided.

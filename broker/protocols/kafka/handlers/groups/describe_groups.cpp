@@ -12,7 +12,7 @@ namespace warren::kafka {
 namespace {
 
 // The bits of Kafka's ACL operations.
-constexpr std::int32_t group_reader_operations = 1 << 3 | 1 << 8;  // READ and DESCRIBE
+constexpr std::int32_t group_read_operation = 1 << 3, group_describe_operation = 1 << 8;
 constexpr std::int32_t group_delete_operation = 1 << 6;
 
 void fill_description(GroupDescription group, DescribeGroupsResponse::Group& described) {
@@ -26,9 +26,9 @@ void fill_description(GroupDescription group, DescribeGroupsResponse::Group& des
                                  Bytes(std::move(member.assignment))});
 }
 
-// `deletion_errors` is empty unless the client has asked what it may do.
+// The last two lists are empty unless the client has asked what it may do.
 void describe_permitted_groups(const Call<DescribeGroupsRequest>& call, const ErrorCodes& refusals,
-                               const ErrorCodes& deletion_errors) {
+                               const ErrorCodes& read_errors, const ErrorCodes& deletion_errors) {
   const auto response = std::make_shared<DescribeGroupsResponse>();
   response->groups.resize(refusals.size());
   const auto describe = [call, response](std::size_t index, Coordinator::OnError done) {
@@ -48,24 +48,31 @@ void describe_permitted_groups(const Call<DescribeGroupsRequest>& call, const Er
       group.name = call.request().groups[i];
       group.error = errors[i];
       if (errors[i] == ErrorCode::none && !deletion_errors.empty())
-        group.operations = group_reader_operations |
+        group.operations = group_describe_operation |
+                           (read_errors[i] == ErrorCode::none ? group_read_operation : 0) |
                            (deletion_errors[i] == ErrorCode::none ? group_delete_operation : 0);
     }
     call.answer(*response);
   });
 }
 
-void check_group_operations(const Call<DescribeGroupsRequest>& call, const ErrorCodes& refusals) {
-  if (!call.request().wants_operations) return describe_permitted_groups(call, refusals, {});
+void check_group_deletions(const Call<DescribeGroupsRequest>& call, const ErrorCodes& refusals,
+                           const ErrorCodes& read_errors) {
   check_groups(call.context(), call.request().groups, Right::configure,
-               call.guard(std::bind_front(describe_permitted_groups, call, refusals)));
+               call.guard(std::bind_front(describe_permitted_groups, call, refusals, read_errors)));
+}
+
+void check_group_operations(const Call<DescribeGroupsRequest>& call, const ErrorCodes& refusals) {
+  if (!call.request().wants_operations) return describe_permitted_groups(call, refusals, {}, {});
+  check_groups(call.context(), call.request().groups, Right::read,
+               call.guard(std::bind_front(check_group_deletions, call, refusals)));
 }
 
 }  // namespace
 
 void handle(const Call<DescribeGroupsRequest>& call) {
   keep_distinct(call.request().groups);
-  check_groups(call.context(), call.request().groups, Right::read,
+  check_groups(call.context(), call.request().groups, Right::inspect,
                call.guard(std::bind_front(check_group_operations, call)));
 }
 

@@ -87,7 +87,7 @@ void handle(const Call<FindCoordinatorRequest>& call) {
   if (call.version() < 4) request.keys = {request.key};
   keep_distinct(request.keys);
   if (request.key_type != FindCoordinatorRequest::KeyType::group) return refuse_key_type(call);
-  check_groups(call.context(), request.keys, Right::read, call.guard([call](ErrorCodes errors) {
+  check_groups(call.context(), request.keys, Right::inspect, call.guard([call](ErrorCodes errors) {
     std::make_shared<CoordinatorSearch>(call, std::move(errors))->start();
   }));
 }

@@ -121,7 +121,7 @@ void check_group(ConnectionContext& context, std::string_view name, Right right,
 }
 
 void check_partitions(ConnectionContext& context, std::vector<PartitionAccess> partitions,
-                      std::function<void(const std::vector<PartitionAccess>&)> then) {
+                      Right right, std::function<void(const std::vector<PartitionAccess>&)> then) {
   std::vector<Permission> permissions;
   permissions.reserve(partitions.size());
   std::optional<catalog::Topic> topic;
@@ -137,7 +137,7 @@ void check_partitions(ConnectionContext& context, std::vector<PartitionAccess> p
             ? catalog::awaits_epoch(context.catalog(), *stream)
             : catalog::is_being_restored(context.catalog(), context.vhost(), one.topic))
       one.error = ErrorCode::coordinator_load_in_progress;
-    permissions.push_back(stream != nullptr ? Permission{Right::read, stream->name}
+    permissions.push_back(stream != nullptr ? Permission{right, stream->name}
                                             : Permission{Right::see_topic, one.topic});
   }
   check_permissions(

@@ -45,9 +45,9 @@ struct PartitionAccess {
   QueueId stream{};
   ErrorCode error = ErrorCode::none;
 };
-// Finds each partition's stream, and checks that it may be read.
+// Finds each partition's stream, and checks the right on it.
 void check_partitions(ConnectionContext& context, std::vector<PartitionAccess> partitions,
-                      std::function<void(const std::vector<PartitionAccess>&)> then);
+                      Right right, std::function<void(const std::vector<PartitionAccess>&)> then);
 
 // Runs `step` for each index whose error is `none`, a few hundred at a time, and then `finish` with
 // the errors that the steps have reported. After one has timed out, no further step starts.

@@ -1,5 +1,5 @@
 // ListGroups. Clients ask every broker and join the answers, so a node lists only the groups for
-// which FindCoordinator names its address. The user must be allowed to read a group.
+// which FindCoordinator names its address. The user must be allowed to inspect a group.
 #include <algorithm>
 #include <cctype>
 #include <iterator>
@@ -87,7 +87,7 @@ class ListGroups : public std::enable_shared_from_this<ListGroups> {
     std::vector<std::string_view> names;
     for (const ListGroupsResponse::Group& group : groups_)
       names.push_back(group.name);
-    check_groups(call_.context(), names, Right::read,
+    check_groups(call_.context(), names, Right::inspect,
                  std::bind_front(&ListGroups::answer, shared_from_this()));
   }
 

@@ -70,7 +70,7 @@ void start_commit(const Call<OffsetCommitRequest>& call, ErrorCode error) {
   for (const OffsetCommitRequest::Topic& topic : call.request().topics)
     for (const OffsetCommitRequest::Partition& partition : topic.partitions)
       partitions.push_back({topic.name, partition.index});
-  check_partitions(call.context(), std::move(partitions),
+  check_partitions(call.context(), std::move(partitions), Right::read,
                    call.guard(std::bind_front(send_commit, call)));
 }
 

@@ -71,7 +71,7 @@ void start_offset_delete(const Call<OffsetDeleteRequest>& call, ErrorCode error)
         return call.answer({.error = ErrorCode::invalid_request});
       partitions.push_back({topic.name, partition.index});
     }
-  check_partitions(call.context(), std::move(partitions),
+  check_partitions(call.context(), std::move(partitions), Right::read,
                    call.guard(std::bind_front(send_offset_deletions, call)));
 }
 

@@ -68,7 +68,7 @@ class OffsetFetch : public std::enable_shared_from_this<OffsetFetch> {
       names.push_back(group.name);
       groups_.push_back({group.name});
     }
-    check_groups(call_.context(), names, Right::read, bound(&OffsetFetch::fetch_all));
+    check_groups(call_.context(), names, Right::inspect, bound(&OffsetFetch::fetch_all));
   }
 
  private:
@@ -107,7 +107,8 @@ class OffsetFetch : public std::enable_shared_from_this<OffsetFetch> {
         for (const OffsetFetchResponse::Partition& partition : topic.partitions)
           partitions.push_back({topic.name, partition.index});
     }
-    check_partitions(call_.context(), std::move(partitions), bound(&OffsetFetch::answer));
+    check_partitions(call_.context(), std::move(partitions), Right::inspect,
+                     bound(&OffsetFetch::answer));
   }
 
   void answer(const std::vector<PartitionAccess>& checked) {
