@@ -8,6 +8,7 @@
 #include "broker/catalog/placement.h"
 #include "broker/catalog/policy/effective_policy.h"
 #include "broker/catalog/policy/queue_settings.h"
+#include "broker/catalog/topics/requested_replicas.h"
 
 namespace warren::catalog {
 
@@ -16,7 +17,9 @@ namespace {
 std::string default_value_of(const TopicSettingInfo& info, const TopicDefinition& definition,
                              const TopicDefaults& defaults) {
   if (info.name == "max.message.bytes") return std::to_string(defaults.max_batch_bytes);
-  if (info.name == "min.insync.replicas") return std::to_string(defaults.quorum);
+  // Tools raise an alert for a partition that lists fewer replicas than this.
+  if (info.name == "min.insync.replicas")
+    return std::to_string(reported_factor(definition, defaults.quorum));
   if (info.name == "retention.ms" && definition.default_retention_ms)
     return std::to_string(*definition.default_retention_ms);
   return std::string(info.default_value);
@@ -45,7 +48,7 @@ std::vector<DescribedSetting> describe_settings(const TopicDefinition& definitio
     const std::string fallback = default_value_of(info, definition, defaults);
     if (own != definition.settings.end())
       all.push_back({&info, own->value, SettingSource::topic, fallback});
-    else if (!info.is_obsolete)
+    else if (!info.is_obsolete && !info.is_later)
       all.push_back({&info, fallback, SettingSource::default_value, fallback});
   }
   return all;

@@ -30,16 +30,19 @@ constexpr auto topic_setting_table = std::to_array<TopicSettingInfo>({
     {"compression.zstd.level", SettingType::int32, "3", -131072},
     {"delete.retention.ms", SettingType::int64, "86400000", 0, "",
      "How long a tombstone stays after its first compaction."},
+    {"errors.deadletterqueue.group.enable", SettingType::boolean, "false", 0, "", "", false, true},
     {"file.delete.delay.ms", SettingType::int64, "60000"},
     {"flush.messages", SettingType::int64, "1", 1},
     {"flush.ms", SettingType::int64, "0"},
     {"follower.replication.throttled.replicas", SettingType::list, ""},
     {"index.interval.bytes", SettingType::int32, "4096"},
+    {"internal.segment.bytes", SettingType::int32, "1073741824", 0, "", "", false, true},
     {"leader.replication.throttled.replicas", SettingType::list, ""},
     {"local.retention.bytes", SettingType::int64, "-2", -2},
     {"local.retention.ms", SettingType::int64, "-2", -2},
     {"max.compaction.lag.ms", SettingType::int64, unbounded_text, 1, "",
      "A record of this age starts a compaction."},
+    {"max.decompressed.message.bytes", SettingType::int32, "2147483639", 1, "", "", false, true},
     {"max.message.bytes", SettingType::int32, "", 0, "",
      "The largest batch that a producer may send."},
     {"message.downconversion.enable", SettingType::boolean, "true", 0, "", "", true},
@@ -58,6 +61,8 @@ constexpr auto topic_setting_table = std::to_array<TopicSettingInfo>({
     {"min.insync.replicas", SettingType::int32, "", 1, "",
      "A majority of the replicas stores every confirmed write. A higher number is refused."},
     {"preallocate", SettingType::boolean, "false"},
+    {"remote.copy.lag.bytes", SettingType::int64, "-1", -1, "", "", false, true},
+    {"remote.copy.lag.ms", SettingType::int64, "0", -1, "", "", false, true},
     {"remote.log.copy.disable", SettingType::boolean, "false"},
     {"remote.log.delete.on.disable", SettingType::boolean, "false"},
     {"remote.storage.enable", SettingType::boolean, "false"},
@@ -222,6 +227,11 @@ const TopicSettingInfo* find_topic_setting(std::string_view name) {
   return found == topic_setting_table.end() ? nullptr : &*found;
 }
 
+bool is_later_setting(const TopicSetting& setting) {
+  const TopicSettingInfo* info = find_topic_setting(setting.name);
+  return info != nullptr ? info->is_later : is_internal_setting(setting.name);
+}
+
 std::vector<std::string_view> list_items(std::string_view list) {
   std::vector<std::string_view> items;
   while (!list.empty()) {
@@ -248,7 +258,8 @@ std::vector<TopicSetting> altered_settings(std::vector<TopicSetting> settings,
   const auto erase = [&](const std::string& name) {
     std::erase_if(settings, [&](const TopicSetting& one) { return one.name == name; });
   };
-  if (command.erases_others) settings.clear();
+  if (command.erases_others)
+    std::erase_if(settings, [](const TopicSetting& one) { return !is_internal_setting(one.name); });
   for (const std::string& name : command.erased)
     erase(name);
   for (const TopicSetting& setting : command.set) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/base/result.h"
+#include "broker/catalog/levels.h"
 #include "broker/catalog/topics/topic_commands.h"
 
 namespace warren::catalog {
@@ -44,10 +45,21 @@ struct TopicSettingInfo {
   std::string_view words{};        // the valid texts or list items, between commas; empty: any
   std::string_view effect{};       // one sentence for users; empty: it is only remembered
   bool is_obsolete = false;        // listed only if it is set
+  bool is_later = false;           // likewise, and it needs `later_settings_level`
 };
 
 std::span<const TopicSettingInfo> topic_setting_infos();            // sorted by name
 const TopicSettingInfo* find_topic_setting(std::string_view name);  // null if it is unknown
+
+// An internal setting records a fact about its topic. Clients can neither see nor alter it.
+inline bool is_internal_setting(std::string_view name) {
+  return name.starts_with("warren.");
+}
+
+// Nodes of a lower level refuse to alter or import a topic with a setting that they do not know.
+constexpr Level later_settings_level{5};
+// True if the setting needs that level, as the internal ones do.
+bool is_later_setting(const TopicSetting& setting);
 
 // The items of a list, without surrounding spaces. They point into `list`.
 std::vector<std::string_view> list_items(std::string_view list);
@@ -56,7 +68,7 @@ std::vector<std::string_view> list_items(std::string_view list);
 // unknown name, an invalid value, or a value that promises something that Warren does not do.
 Result<void> check_topic_settings(std::span<const TopicSetting> settings, std::uint32_t quorum);
 
-// The settings that the command leaves, sorted by name.
+// The settings that the command leaves, sorted by name. `erases_others` spares the internal ones.
 std::vector<TopicSetting> altered_settings(std::vector<TopicSetting> settings,
                                            const AlterTopic& command);
 

@@ -23,6 +23,10 @@ constexpr std::int32_t broker_id(NodeId node) {
   return static_cast<std::int32_t>(node.value);
 }
 
+constexpr NodeId node_of_broker(std::int32_t id) {
+  return NodeId(static_cast<std::uint32_t>(id));
+}
+
 class BrokerList {
  public:
   BrokerList(const catalog::Snapshot& catalog, NodeId self, const Listener& listener);

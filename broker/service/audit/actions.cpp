@@ -5,6 +5,8 @@
 #include <variant>
 #include <vector>
 
+#include "broker/catalog/topics/topic_settings.h"
+
 namespace warren::service {
 
 namespace {
@@ -21,7 +23,8 @@ std::string settings_text(const auto& settings) {
   std::vector<std::string> all;
   all.reserve(settings.size());
   for (const auto& setting : settings)
-    all.push_back(setting.name + "=" + setting.value);
+    if (!catalog::is_internal_setting(setting.name))
+      all.push_back(setting.name + "=" + setting.value);
   return quoted_list(all);
 }
 

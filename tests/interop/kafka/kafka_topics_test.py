@@ -137,7 +137,7 @@ def test_creations_that_cannot_be_kept_are_refused(peer, channel, topic, name):
     twice = client.call(CREATE_TOPICS, 7, topics=[{"name": name}] * 2).topics
     assert [one.error for one in twice] == [42]
     valid = create(client, name, True, replicas=1, **setting("segment.ms", "5"))
-    assert (valid.error, valid.partitions, valid.replicas) == (0, 1, 3)
+    assert (valid.error, valid.partitions, valid.replicas) == (0, 1, 1)
     assert ("segment.ms", "5", FROM_TOPIC) in [(c.name, c.value, c.source) for c in valid.configs]
     assert describe(client, name).error == 3
 

@@ -236,7 +236,8 @@ class Planner {
     while (!partitions.empty() && partitions.back() == "")
       partitions.pop_back();
     const bool has_partitions = !partitions.empty();
-    for (const char* member : {"id", "settings", "default_retention_ms"})
+    for (const char* member :
+         {"id", "settings", "default_retention_ms", "replication_factor", "replica_assignment"})
       topic.erase(member);
     return has_partitions;
   }

@@ -10,6 +10,7 @@
 #include "broker/catalog/topics/topic_directory.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/catalog_change.h"
+#include "broker/protocols/http/definitions/saved_replicas.h"
 #include "broker/protocols/http/warning.h"
 
 namespace warren::http {
@@ -35,6 +36,7 @@ Result<catalog::TopicDefinition> saved_definition(const json::value& row) {
   // The file may come from a larger cluster, and must still be restored.
   if (auto valid = catalog::check_topic_settings(definition.settings, UINT32_MAX); !valid)
     return std::unexpected(valid.error());
+  if (auto read = read_saved_replicas(row, definition); !read) return std::unexpected(read.error());
   const json::value& retention = json_util::member(row, "default_retention_ms");
   if (retention.is_int64())
     definition.default_retention_ms = retention.get_int64();
@@ -65,17 +67,29 @@ Result<catalog::ImportTopic> saved_topic(const Request& request) {
   return command;
 }
 
+// Removes the settings that some node may not know, and returns their names. None has an effect.
+std::string remove_later_settings(Context& context, catalog::TopicDefinition& definition) {
+  std::string names;
+  if (const auto now = context.catalog(); now && now->allows(catalog::later_settings_level))
+    return names;
+  for (const catalog::TopicSetting& setting : definition.settings)
+    if (catalog::is_later_setting(setting)) names += (names.empty() ? "" : ", ") + setting.name;
+  std::erase_if(definition.settings, catalog::is_later_setting);
+  return names;
+}
+
 }  // namespace
 
 json::object topic_settings_json(const catalog::TopicDefinition& definition) {
   json::object settings;
   for (const catalog::TopicSetting& setting : definition.settings)
-    settings[setting.name] = setting.value;
+    if (!catalog::is_internal_setting(setting.name)) settings[setting.name] = setting.value;
   return settings;
 }
 
 json::object saved_topic_json(const catalog::Topic& topic, bool with_id) {
   json::object row{{"name", topic.name()}, {"settings", topic_settings_json(topic.definition())}};
+  save_replicas(topic.definition(), row);
   if (const auto& retention_ms = topic.definition().default_retention_ms)
     row["default_retention_ms"] = *retention_ms;
   if (with_id) {
@@ -101,7 +115,13 @@ boost::asio::awaitable<Response> import_topic(Context& context, Request request)
         command->id.high - catalog::original_cluster_id(*now) - now->index().value - 1;
     if (entries_ahead >> 40 == 0) command->id = {};
   }
+  const std::string omitted = remove_later_settings(context, command->definition);
   Response answer = co_await answer_change(context, request, *std::move(command));
+  if (answer.status < 300 && !omitted.empty())
+    co_return with_warning(std::move(answer),
+                           fmt::format("topic '{}' in vhost '{}' is imported without {}, because "
+                                       "the cluster's feature level is too low",
+                                       request.at("name"), request.at("vhost"), omitted));
   if (answer.status != 404) co_return answer;
   // An import does not change existing queues, so one may have the name of the topic's stream.
   co_return with_warning(Response{204, nullptr},

@@ -70,6 +70,25 @@ MetadataResponse::Partition ClusterView::partition_in(GroupId group, NodeId lead
   return partition;
 }
 
+void ClusterView::show_as_requested(MetadataResponse::Partition& partition, std::uint32_t factor,
+                                    std::span<const std::int32_t> assigned) const {
+  std::vector<std::int32_t>& replicas = partition.replicas;
+  const auto is_omitted = [&](std::int32_t id) { return std::ranges::count(replicas, id) == 0; };
+  const auto stand_in = std::ranges::find_if(
+      assigned, [this](std::int32_t id) { return may_lead(node_of_broker(id)); });
+  const bool is_assigned = stand_in != assigned.end() && std::ranges::none_of(assigned, is_omitted);
+  if (is_assigned) {
+    replicas.assign(assigned.begin(), assigned.end());
+    if (is_omitted(partition.leader)) partition.leader = *stand_in;
+  } else if (factor < replicas.size()) {
+    const bool has_leader = !is_omitted(partition.leader);
+    replicas.resize(factor);
+    if (has_leader && is_omitted(partition.leader)) replicas.back() = partition.leader;
+  }
+  std::erase_if(partition.in_sync_replicas, is_omitted);
+  std::erase_if(partition.offline_replicas, is_omitted);
+}
+
 bool ClusterView::responds(NodeId node) const {
   return node == self_ || std::ranges::count(responsive_, node) != 0;
 }

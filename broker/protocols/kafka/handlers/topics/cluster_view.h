@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,10 @@ class ClusterView {
   std::int32_t controller() const;
   // Describes any partition of the group, without its index. `leader` is empty if it is unknown.
   MetadataResponse::Partition partition_in(GroupId group, NodeId leader) const;
+  // Reduces a result of partition_in() to the replicas that the topic's creator asked for. An
+  // assignment counts while all its brokers have a replica, and one of them can lead.
+  void show_as_requested(MetadataResponse::Partition& partition, std::uint32_t factor,
+                         std::span<const std::int32_t> assigned) const;
 
  private:
   bool responds(NodeId node) const;

@@ -7,12 +7,14 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "broker/catalog/placement.h"
 #include "broker/catalog/topics/leader_epochs.h"
+#include "broker/catalog/topics/requested_replicas.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
 #include "broker/protocols/kafka/handlers/topics/cluster_view.h"
 #include "broker/protocols/kafka/handlers/topics/topic_changes.h"
@@ -37,6 +39,16 @@ void describe_brokers(const ClusterView& view, auto& response, bool wants_operat
   response.cluster_id = view.cluster_id();
   response.controller = view.controller();
   if (wants_operations) response.cluster_operations = operations_on_cluster;
+}
+
+void show_requested_replicas(MetadataResponse::Topic& row,
+                             const catalog::TopicDefinition& definition, const ClusterView& view) {
+  const std::uint32_t factor = catalog::requested_factor(definition).value_or(UINT32_MAX);
+  const catalog::ReplicaAssignment assignment = catalog::requested_assignment(definition);
+  for (std::size_t i = 0; i < row.partitions.size(); ++i)
+    view.show_as_requested(
+        row.partitions[i], factor,
+        i < assignment.size() ? std::span(assignment[i]) : std::span<const std::int32_t>());
 }
 
 // One Metadata request. Its steps are: check permissions, create missing topics, find the
@@ -202,6 +214,7 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
       }
       partition.index = number;
     }
+    show_requested_replicas(row, topic.definition(), view);
   }
 
   const Call<MetadataRequest> call_;

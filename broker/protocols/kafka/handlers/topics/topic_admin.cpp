@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "broker/catalog/topics/requested_replicas.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
 #include "broker/protocols/kafka/handlers/topics/topic_changes.h"
 
@@ -50,15 +51,17 @@ void answer_creations(const Call<CreateTopicsRequest>& call,
                       const std::vector<TopicChange>& changes) {
   const ConnectionContext& context = call.context();
   const catalog::TopicDefaults defaults = topic_defaults(context);
-  const auto replicas = static_cast<std::int16_t>(catalog::replication_factor(context.catalog()));
+  const std::uint32_t replicas = catalog::replication_factor(context.catalog());
   CreateTopicsResponse response;
   for (std::size_t i = 0; i < changes.size(); ++i) {
     const TopicError error = error_of(changes[i]);
     CreateTopicsResponse::Topic& row = response.topics.emplace_back();
     row = {.name = call.request().topics[i].name, .error = error.code, .message = error.message};
     if (!changes[i] || call.version() < 5) continue;
-    row.replication_factor = replicas;
-    describe_created(row, std::get<catalog::CreateTopic>(*changes[i]), defaults);
+    const auto& command = std::get<catalog::CreateTopic>(*changes[i]);
+    row.replication_factor =
+        static_cast<std::int16_t>(catalog::reported_factor(command.definition, replicas));
+    describe_created(row, command, defaults);
     if (const auto topic = catalog::find_topic(context.catalog(), context.vhost(), row.name))
       row.id = {topic->id().high, topic->id().low};
   }

@@ -1,6 +1,7 @@
 #include "broker/protocols/kafka/handlers/topics/topic_changes.h"
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <optional>
 #include <variant>
@@ -36,9 +37,10 @@ std::size_t partitions_changed_by(const catalog::Command& command) {
 class ChangeSubmitter : public std::enable_shared_from_this<ChangeSubmitter> {
  public:
   ChangeSubmitter(std::function<ConnectionContext*()> connection, std::vector<TopicChange> changes,
-                  TopicsChanged done)
+                  std::map<std::size_t, catalog::AlterTopic> follow_ups, TopicsChanged done)
       : connection_(std::move(connection)),
         changes_(std::move(changes)),
+        follow_ups_(std::move(follow_ups)),
         is_decided_(changes_.size()),
         done_(std::move(done)) {}
 
@@ -91,6 +93,14 @@ class ChangeSubmitter : public std::enable_shared_from_this<ChangeSubmitter> {
   }
 
   void on_decided(std::size_t index, const Result<catalog::Outcome>& outcome) {
+    if (const auto follow_up = follow_ups_.extract(index);
+        follow_up && outcome && outcome->created && connection_() != nullptr) {
+      auto done = [self = shared_from_this(), index,
+                   outcome](const Result<catalog::Outcome>& last) {
+        self->on_decided(index, last ? outcome : last);
+      };
+      return connection_()->node().definitions().define(follow_up.mapped(), std::move(done));
+    }
     TopicChange& change = changes_[index];
     undecided_partitions_ -= partitions_changed_by(*change);
     is_decided_[index] = true;
@@ -103,6 +113,7 @@ class ChangeSubmitter : public std::enable_shared_from_this<ChangeSubmitter> {
 
   const std::function<ConnectionContext*()> connection_;
   std::vector<TopicChange> changes_;
+  std::map<std::size_t, catalog::AlterTopic> follow_ups_;
   std::vector<bool> is_decided_;
   const TopicsChanged done_;
   std::size_t next_ = 0, undecided_partitions_ = 0;
@@ -121,7 +132,7 @@ void change_topics(std::function<ConnectionContext*()> connection, TopicPlan pla
     return done(std::vector<TopicChange>(plan.changes.size(), std::unexpected(error)));
   }
   const auto submitter = std::make_shared<ChangeSubmitter>(
-      std::move(connection), std::move(plan.changes), std::move(done));
+      std::move(connection), std::move(plan.changes), std::move(plan.follow_ups), std::move(done));
   context.part<RequestTimeout>().start(timeout_ms, [submitter] { submitter->expire(); });
   plan.access.check(context, [submitter, only_validates](const Verdicts& verdicts) {
     submitter->start(verdicts, only_validates);

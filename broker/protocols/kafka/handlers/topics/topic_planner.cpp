@@ -9,6 +9,7 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/placement.h"
+#include "broker/catalog/topics/requested_replicas.h"
 #include "broker/catalog/topics/topic_room.h"
 
 namespace warren::kafka {
@@ -21,6 +22,19 @@ std::unexpected<TopicError> refused_change(ErrorCode code, std::string message) 
 
 std::unexpected<TopicError> invalid_assignment(std::string message) {
   return refused_change(ErrorCode::invalid_replica_assignment, std::move(message));
+}
+
+// Tools that found such a topic would take it for Kafka's own, and report no groups or no lag.
+bool is_reserved_topic_name(std::string_view name) {
+  return name == "__consumer_offsets" || name == "__transaction_state" ||
+         name == "__share_group_state" || name == "__cluster_metadata";
+}
+
+catalog::TopicSetting extended_assignment(catalog::ReplicaAssignment assignment,
+                                          std::span<const std::span<const std::int32_t>> added) {
+  for (const std::span<const std::int32_t> brokers : added)
+    assignment.emplace_back(brokers.begin(), brokers.end());
+  return catalog::assignment_setting(assignment);
 }
 
 // The value of a list setting after an append or a subtraction.
@@ -163,6 +177,11 @@ std::optional<catalog::Topic> TopicPlanner::find_or_refuse(std::string_view name
 
 auto TopicPlanner::creation(const CreateTopicsRequest::Topic& wanted)
     -> Planned<catalog::CreateTopic> {
+  if (is_reserved_topic_name(wanted.name))
+    return refused_change(
+        ErrorCode::invalid_topic_exception,
+        fmt::format("'{}' is reserved for an internal topic of Kafka: choose another name",
+                    wanted.name));
   Replicas assignments(wanted.assignments.size());
   if (!assignments.empty() && (wanted.partitions != -1 || wanted.replication_factor != -1))
     return refused_change(ErrorCode::invalid_request,
@@ -199,7 +218,8 @@ auto TopicPlanner::creation(const CreateTopicsRequest::Topic& wanted)
     settings.set.push_back({std::string(config.name), std::string(*config.value)});
   }
   if (auto valid = check_settings(settings.set); !valid) return std::unexpected(valid.error());
-  command.definition.settings = catalog::altered_settings({}, settings);
+  command.definition.settings =
+      catalog::altered_settings(replica_settings(wanted.replication_factor, assignments), settings);
   if (auto counted = count_partitions(command.partitions); !counted)
     return std::unexpected(counted.error());
   if (auto room = catalog::check_room(catalog_, command, queues_); !room)
@@ -227,10 +247,16 @@ auto TopicPlanner::extension(const catalog::Topic& topic,
     return invalid_assignment(fmt::format("{} new partitions need as many assignments", to - from));
   auto leaders = leaders_of(assignments);
   if (!leaders) return std::unexpected(leaders.error());
+  if (const auto factor = catalog::reported_factor(topic.definition(), replication_factor_);
+      catalog::requested_factor(topic.definition()) && !assignments.empty() &&
+      assignments.front().size() != factor)
+    return invalid_assignment(
+        fmt::format("each new partition needs {} brokers, like the existing ones", factor));
   if (auto counted = count_partitions(to - from); !counted) return std::unexpected(counted.error());
   if (auto room = catalog::check_room(catalog_, topic, to, queues_); !room)
     return std::unexpected(topic_error_of(room.error()));
   queues_ += to - from;
+  follow_with_assignment(topic, assignments);
   return catalog::ExtendTopic{vhost_, topic.name(), topic.id(), from, to, *std::move(leaders)};
 }
 
@@ -247,7 +273,8 @@ auto TopicPlanner::alteration(const catalog::Topic& topic, std::span<const Confi
   }
   if (auto valid = check_settings(command.set); !valid) return std::unexpected(valid.error());
   // A setting that stays may date from a larger cluster, so the quorum does not count here.
-  const auto result = catalog::altered_settings(topic.definition().settings, command);
+  auto result = catalog::altered_settings(topic.definition().settings, command);
+  std::erase_if(result, [](const auto& one) { return catalog::is_internal_setting(one.name); });
   if (auto valid = catalog::check_topic_settings(result, UINT32_MAX); !valid)
     return refused_change(ErrorCode::invalid_config, valid.error().text);
   const auto has_own_compaction = [](const catalog::QueueInfo* stream) {
@@ -264,6 +291,12 @@ auto TopicPlanner::check_settings(std::span<const catalog::TopicSetting> setting
     -> Planned<void> {
   if (auto valid = catalog::check_topic_settings(settings, defaults_.quorum); !valid)
     return refused_change(ErrorCode::invalid_config, valid.error().text);
+  if (const auto later = std::ranges::find_if(settings, catalog::is_later_setting);
+      later != settings.end() && !catalog_.allows(catalog::later_settings_level))
+    return refused_change(ErrorCode::invalid_config,
+                          fmt::format("{} needs a higher feature level: upgrade all nodes, and run "
+                                      "'warrenctl enable_feature_flag all'",
+                                      later->name));
   if (catalog::parse_topic_settings(settings).max_batch_bytes > defaults_.max_batch_bytes)
     return refused_change(ErrorCode::invalid_config,
                           fmt::format("max.message.bytes must be at most {}: for more, raise the "
@@ -311,6 +344,27 @@ auto TopicPlanner::leaders_of(const Replicas& assignments) const -> Planned<std:
     leaders.push_back(leader);
   }
   return leaders;
+}
+
+std::vector<catalog::TopicSetting> TopicPlanner::replica_settings(
+    std::int16_t factor, const Replicas& assignments) const {
+  if (!catalog_.allows(catalog::later_settings_level)) return {};
+  if (factor > 0) return {catalog::factor_setting(static_cast<std::uint32_t>(factor))};
+  if (assignments.empty()) return {};
+  return {catalog::factor_setting(static_cast<std::uint32_t>(assignments.front().size())),
+          extended_assignment({}, assignments)};
+}
+
+// REQUIRES: the topic's extension is the next change of the plan.
+void TopicPlanner::follow_with_assignment(const catalog::Topic& topic, const Replicas& added) {
+  if (added.empty() || !catalog_.allows(catalog::later_settings_level)) return;
+  catalog::ReplicaAssignment existing = catalog::requested_assignment(topic.definition());
+  existing.resize(topic.partition_count());
+  plan_.follow_ups[plan_.changes.size()] = {
+      .vhost = vhost_,
+      .name = topic.name(),
+      .id = topic.id(),
+      .set = {extended_assignment(std::move(existing), added)}};
 }
 
 auto TopicPlanner::count_partitions(std::uint32_t added) -> Planned<void> {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -25,6 +26,8 @@ using TopicChange = std::expected<catalog::Command, TopicError>;
 struct TopicPlan {
   std::vector<TopicChange> changes;
   TopicAccess access;  // has an item for each change
+  // By the index of a change: a command that completes it, and follows only if it has succeeded.
+  std::map<std::size_t, catalog::AlterTopic> follow_ups{};
 };
 
 // Translates the error of a topic's command.
@@ -71,6 +74,9 @@ class TopicPlanner {
                                           bool is_incremental) const;
   Planned<void> check_settings(std::span<const catalog::TopicSetting> settings) const;
   Planned<std::vector<NodeId>> leaders_of(const Replicas& assignments) const;
+  std::vector<catalog::TopicSetting> replica_settings(std::int16_t factor,
+                                                      const Replicas& assignments) const;
+  void follow_with_assignment(const catalog::Topic& topic, const Replicas& added);
   Planned<void> count_partitions(std::uint32_t added);
 
   const catalog::Snapshot& catalog_;
