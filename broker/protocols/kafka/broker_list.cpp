@@ -1,9 +1,19 @@
 #include "broker/protocols/kafka/broker_list.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "broker/catalog/levels.h"
+
 namespace warren::kafka {
+
+namespace {
+
+// Below it, other nodes may name each node as a broker, and clients would see both answers in turn.
+constexpr catalog::Level merged_brokers_level{5};
+
+}  // namespace
 
 BrokerList::BrokerList(const catalog::Snapshot& catalog, NodeId self, const Listener& listener)
     : self_(self) {
@@ -15,13 +25,36 @@ BrokerList::BrokerList(const catalog::Snapshot& catalog, NodeId self, const List
       broker.rack = node->description->zone;
   };
   add(self, catalog.node(self), listener.address);
+  std::map<std::string, std::set<std::int32_t>> by_address;
+  by_address[listener.address.parameter_value()].insert(broker_id(self));
   catalog.for_each_node([&](const catalog::NodeInfo& node) {
-    if (node.id == self || node.away() || node.drained()) return;
-    if (auto address =
-            catalog::advertised_address(catalog, node.name, listener.kind, listener.name))
-      add(node.id, &node, *std::move(address));
+    auto address = catalog::advertised_address(catalog, node.name, listener.kind, listener.name);
+    if (node.id == self || !address) return;
+    by_address[address->parameter_value()].insert(broker_id(node.id));
+    if (!node.away() && !node.drained()) add(node.id, &node, *std::move(address));
   });
   std::ranges::sort(brokers_, {}, &Broker::id);
+  if (!catalog.allows(merged_brokers_level)) return;
+  for (const auto& [address, ids] : by_address)
+    if (ids.size() > 1)
+      for (const std::int32_t id : ids)
+        merged_ids_[id] = *ids.begin();
+}
+
+std::vector<Broker> BrokerList::announced() const {
+  std::vector<Broker> distinct;
+  for (Broker broker : brokers_) {
+    if (is_merged(broker.id)) broker.rack.reset();
+    broker.id = announced_id(broker.id);
+    if (std::ranges::count(distinct, broker.id, &Broker::id) == 0)
+      distinct.push_back(std::move(broker));
+  }
+  return distinct;
+}
+
+std::int32_t BrokerList::announced_id(std::int32_t id) const {
+  const auto found = merged_ids_.find(id);
+  return found == merged_ids_.end() ? id : found->second;
 }
 
 void BrokerList::remove(NodeId node) {

@@ -1,12 +1,14 @@
-// DescribeLogDirs. It lists the partitions that have a replica on this node and that the user may
-// read, with their sizes before the log's compression. A group without a quorum is left out.
+// DescribeLogDirs. It lists the partitions that have a replica on this broker and that the user may
+// inspect, with their sizes before the log's compression. A group without a quorum is left out.
 #include "broker/protocols/kafka/codec/messages/describe_log_dirs.h"
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "broker/protocols/kafka/broker_list.h"
 #include "broker/protocols/kafka/handlers/fetch/extent_query.h"
 #include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
@@ -27,13 +29,17 @@ struct LocalPartitions {
 LocalPartitions find_local_partitions(const ConnectionContext& context,
                                       const DescribeLogDirsRequest& request) {
   const catalog::Snapshot& catalog = context.catalog();
-  const NodeId self = context.node().session_id().node;
+  const BrokerList brokers(context);
+  const auto is_local = [&](const catalog::MemberAssignment& member) {
+    return brokers.answers_for(broker_id(member.node));
+  };
   LocalPartitions local;
   std::set<QueueId> listed;
   const auto add = [&](const catalog::Topic& topic, std::int32_t index) {
     const catalog::QueueInfo* stream = topic.partition(index);
     const catalog::GroupInfo* group = stream == nullptr ? nullptr : catalog.group(stream->group);
-    if (group == nullptr || group->desired_on(self) == nullptr || !listed.insert(stream->id).second)
+    if (group == nullptr || std::ranges::none_of(group->desired, is_local) ||
+        !listed.insert(stream->id).second)
       return;
     if (local.topics.empty() || local.topics.back().name != topic.name())
       local.topics.push_back({topic.name(), {}});

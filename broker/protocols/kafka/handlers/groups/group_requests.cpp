@@ -90,7 +90,9 @@ GroupKey group_key(const ConnectionContext& context, std::string_view name) {
 Broker coordinating_broker(const ConnectionContext& context, GroupId host, NodeId leader) {
   const ClusterView view(context);
   const auto node = static_cast<std::uint32_t>(view.partition_in(host, leader).leader);
-  return view.brokers().find_or_self(NodeId(node));
+  Broker broker = view.brokers().find_or_self(NodeId(node));
+  broker.id = view.brokers().announced_id(broker.id);
+  return broker;
 }
 
 void keep_distinct(std::vector<std::string_view>& names) {

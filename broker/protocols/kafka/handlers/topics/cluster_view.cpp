@@ -51,8 +51,8 @@ std::string ClusterView::cluster_id() const {
 
 std::int32_t ClusterView::controller() const {
   for (const Broker& broker : brokers_.all())
-    if (may_lead(NodeId(static_cast<std::uint32_t>(broker.id)))) return broker.id;
-  return broker_id(self_);
+    if (may_lead(node_of_broker(broker.id))) return brokers_.announced_id(broker.id);
+  return brokers_.announced_id(broker_id(self_));
 }
 
 MetadataResponse::Partition ClusterView::partition_in(GroupId group, NodeId leader) const {
@@ -87,6 +87,13 @@ void ClusterView::show_as_requested(MetadataResponse::Partition& partition, std:
   }
   std::erase_if(partition.in_sync_replicas, is_omitted);
   std::erase_if(partition.offline_replicas, is_omitted);
+  const std::int32_t node =
+      std::exchange(partition.leader, brokers_.announced_id(partition.leader));
+  if (is_assigned || node == partition.leader) return;
+  // The two ids change places, so that the leader remains a replica that is in sync.
+  for (auto* ids : {&replicas, &partition.in_sync_replicas, &partition.offline_replicas})
+    for (std::int32_t& id : *ids)
+      if (id == node || id == partition.leader) id = id == node ? partition.leader : node;
 }
 
 bool ClusterView::responds(NodeId node) const {

@@ -23,10 +23,15 @@ class ClusterView {
   const BrokerList& brokers() const { return brokers_; }
   std::string cluster_id() const;
   std::int32_t controller() const;
+  // True if this node is cut off, and its clients can reach the others only by connecting again.
+  bool needs_reconnection() const {
+    return is_in_minority_ && brokers_.is_merged(broker_id(self_));
+  }
   // Describes any partition of the group, without its index. `leader` is empty if it is unknown.
   MetadataResponse::Partition partition_in(GroupId group, NodeId leader) const;
   // Reduces a result of partition_in() to the replicas that the topic's creator asked for. An
-  // assignment counts while all its brokers have a replica, and one of them can lead.
+  // assignment counts while all its brokers have a replica, and one of them can lead. The leader
+  // gets its announced id.
   void show_as_requested(MetadataResponse::Partition& partition, std::uint32_t factor,
                          std::span<const std::int32_t> assigned) const;
 

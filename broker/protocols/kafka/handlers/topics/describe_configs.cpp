@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cstddef>
 #include <functional>
 #include <set>
@@ -83,10 +84,13 @@ DescribedConfigs broker_configs(const Call<DescribeConfigsRequest>& call, std::s
   std::vector<DescribedConfig> configs;
   if (name.empty()) return configs;
   const Settings& settings = call.context().settings;
-  const std::int32_t self = broker_id(call.context().node().session_id().node);
-  if (name != std::to_string(self))
-    return std::unexpected(TopicError{
-        ErrorCode::invalid_request, fmt::format("this is broker {}: ask the broker itself", self)});
+  const BrokerList brokers(call.context());
+  std::int32_t id = 0;
+  std::from_chars(name.data(), name.data() + name.size(), id);
+  if (name != std::to_string(id) || !brokers.answers_for(id))
+    return std::unexpected(TopicError{ErrorCode::invalid_request,
+                                      fmt::format("this is broker {}: ask the broker itself",
+                                                  brokers.announced_id(brokers.self().id))});
   const auto add = [&](std::string_view key, ConfigType type, const auto& value) {
     DescribedConfig& config = configs.emplace_back();
     config = {.name = key,
@@ -99,7 +103,7 @@ DescribedConfigs broker_configs(const Call<DescribeConfigsRequest>& call, std::s
   const std::int64_t retention_ms = settings.kafka_default_retention.count();
   add("advertised.listeners", ConfigType::list, advertised_url(call.context().listener));
   add("auto.create.topics.enable", ConfigType::boolean, settings.kafka_auto_create_topics);
-  add("broker.id", ConfigType::int32, self);
+  add("broker.id", ConfigType::int32, id);
   add("compression.type", ConfigType::text, "producer");
   add("connections.max.idle.ms", ConfigType::int64, settings.kafka_idle_timeout.count());
   add("default.replication.factor", ConfigType::int32,
@@ -113,7 +117,7 @@ DescribedConfigs broker_configs(const Call<DescribeConfigsRequest>& call, std::s
   add("log.retention.ms", ConfigType::int64, retention_ms > 0 ? retention_ms : -1);
   add("message.max.bytes", ConfigType::int32, defaults.max_batch_bytes);
   add("min.insync.replicas", ConfigType::int32, defaults.quorum);
-  add("node.id", ConfigType::int32, self);
+  add("node.id", ConfigType::int32, id);
   add("num.partitions", ConfigType::int32, settings.kafka_default_partitions);
   add("socket.request.max.bytes", ConfigType::int32, settings.kafka_max_request_size);
   add("unclean.leader.election.enable", ConfigType::boolean, false);

@@ -34,7 +34,7 @@ constexpr std::int32_t describe_operations = (1 << 8) | (1 << 10);
 constexpr std::int32_t operations_on_cluster = describe_operations | (1 << 12);
 
 void describe_brokers(const ClusterView& view, auto& response, bool wants_operations) {
-  for (const Broker& broker : view.brokers().all())
+  for (const Broker& broker : view.brokers().announced())
     response.brokers.push_back({{broker.id, broker.host, broker.port, broker.rack}});
   response.cluster_id = view.cluster_id();
   response.controller = view.controller();
@@ -197,7 +197,12 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
       if (!row.name && call_.version() < 12) row.name.emplace();
       if (!lists_all_ || row.error == ErrorCode::none) response.topics.push_back(std::move(row));
     }
+    ConnectionContext& connection = context();
     call_.answer(response);
+    if (view.needs_reconnection())
+      connection.fail(
+          "this node cannot reach a majority of the cluster, so the client must connect to another "
+          "one through its load balancer");
   }
 
   void describe(Row& row, const catalog::Topic& topic, const ClusterView& view) {
