@@ -21,6 +21,7 @@
 #include "broker/protocols/kafka/codec/messages/offset_for_leader_epoch.h"
 
 // Topics and the cluster.
+#include "broker/protocols/kafka/codec/messages/cluster_tools.h"
 #include "broker/protocols/kafka/codec/messages/configs.h"
 #include "broker/protocols/kafka/codec/messages/metadata.h"
 #include "broker/protocols/kafka/codec/messages/topic_admin.h"
@@ -53,7 +54,10 @@ void for_each_request(auto visit) {
                  DescribeLogDirsRequest>(visit);
 
   // Topics and the cluster.
-  visit_requests<MetadataRequest, DescribeClusterRequest, DescribeAclsRequest>(visit);
+  visit_requests<MetadataRequest, DescribeClusterRequest, DescribeTopicPartitionsRequest>(visit);
+  visit_requests<DescribeAclsRequest, CreateAclsRequest, DeleteAclsRequest,
+                 DescribeClientQuotasRequest, ListPartitionReassignmentsRequest,
+                 AlterPartitionReassignmentsRequest, ElectLeadersRequest>(visit);
   visit_requests<CreateTopicsRequest, CreatePartitionsRequest, DeleteTopicsRequest>(visit);
   visit_requests<DescribeConfigsRequest, AlterConfigsRequest, IncrementalAlterConfigsRequest>(
       visit);

@@ -22,6 +22,7 @@ void handle(const Call<struct DescribeLogDirsRequest>& call);
 // Topics and the cluster.
 void handle(const Call<struct MetadataRequest>& call);
 void handle(const Call<struct DescribeClusterRequest>& call);
+void handle(const Call<struct DescribeTopicPartitionsRequest>& call);
 void handle(const Call<struct CreateTopicsRequest>& call);
 void handle(const Call<struct DeleteTopicsRequest>& call);
 void handle(const Call<struct CreatePartitionsRequest>& call);
@@ -30,6 +31,12 @@ void handle(const Call<struct DescribeConfigsRequest>& call);
 void handle(const Call<struct AlterConfigsRequest>& call);
 void handle(const Call<struct IncrementalAlterConfigsRequest>& call);
 void handle(const Call<struct DescribeAclsRequest>& call);
+void handle(const Call<struct CreateAclsRequest>& call);
+void handle(const Call<struct DeleteAclsRequest>& call);
+void handle(const Call<struct DescribeClientQuotasRequest>& call);
+void handle(const Call<struct ListPartitionReassignmentsRequest>& call);
+void handle(const Call<struct AlterPartitionReassignmentsRequest>& call);
+void handle(const Call<struct ElectLeadersRequest>& call);
 
 // Groups.
 void handle(const Call<struct FindCoordinatorRequest>& call);

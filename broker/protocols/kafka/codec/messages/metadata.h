@@ -1,5 +1,5 @@
-// Metadata, DescribeCluster and DescribeAcls: the brokers, the topics and their leaders. Plain
-// values.
+// Metadata, DescribeCluster and DescribeTopicPartitions: the brokers, the topics and their leaders.
+// Plain values.
 #pragma once
 
 #include <cstdint>
@@ -139,28 +139,68 @@ struct DescribeClusterRequest {
   }
 };
 
-struct DescribeAclsResponse {
+// The first partition of a page.
+struct PartitionCursor {
+  std::string topic;
+  std::int32_t partition = 0;
+
+  static void fields(auto& self, auto& io) { io(self.topic, self.partition); }
+};
+
+struct DescribeTopicPartitionsResponse {
+  struct Partition : MetadataResponse::Partition {
+    std::vector<std::int32_t> eligible_leaders{}, last_eligible_leaders{};
+
+    static void fields(auto& self, auto& io) {
+      io(self.error, self.index, self.leader, self.leader_epoch, self.replicas,
+         self.in_sync_replicas, self.eligible_leaders, self.last_eligible_leaders,
+         self.offline_replicas);
+    }
+  };
+  struct Topic {
+    ErrorCode error = ErrorCode::none;
+    std::optional<std::string> name;
+    Uuid id;
+    bool is_internal = false;
+    std::vector<Partition> partitions{};
+    std::int32_t authorized_operations = operations_omitted;
+
+    static void fields(auto& self, auto& io) {
+      io(self.error, self.name, self.id, self.is_internal, self.partitions,
+         self.authorized_operations);
+    }
+  };
+
   std::int32_t throttle_time_ms = 0;
-  ErrorCode error = ErrorCode::none;
-  std::optional<std::string> message;
-  std::vector<std::int8_t> resources;  // always empty, so the type of an element does not matter
+  std::vector<Topic> topics;
+  std::int8_t cursor_marker = -1;  // 1 if there is a next page
+  PartitionCursor cursor;
 
   static void fields(auto& self, auto& io) {
-    io(self.throttle_time_ms, self.error, self.message, self.resources);
+    io(self.throttle_time_ms, self.topics, self.cursor_marker);
+    if (self.cursor_marker >= 0) io(self.cursor);
   }
 };
 
-struct DescribeAclsRequest {
-  static constexpr Api api{.key = 29, .name = "DescribeAcls", .min = 0, .max = 3, .flexible = 2};
-  using Response = DescribeAclsResponse;
+struct DescribeTopicPartitionsRequest {
+  static constexpr Api api{
+      .key = 75, .name = "DescribeTopicPartitions", .min = 0, .max = 0, .flexible = 0};
+  using Response = DescribeTopicPartitionsResponse;
 
-  std::int8_t resource_type = 0, pattern_type = 0, operation = 0, permission_type = 0;
-  std::optional<std::string_view> resource_name, principal, host;
+  struct Topic {
+    std::string_view name;
+
+    static void fields(auto& self, auto& io) { io(self.name); }
+  };
+
+  std::vector<Topic> topics;  // empty: all
+  std::int32_t max_partitions = 0;
+  std::int8_t cursor_marker = -1;  // negative for the first page
+  PartitionCursor cursor;
 
   static void fields(auto& self, auto& io) {
-    io(self.resource_type, self.resource_name);
-    io.since(1, self.pattern_type);
-    io(self.principal, self.host, self.operation, self.permission_type);
+    io(self.topics, self.max_partitions, self.cursor_marker);
+    if (self.cursor_marker >= 0) io(self.cursor);
   }
 };
 

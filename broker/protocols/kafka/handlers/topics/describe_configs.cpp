@@ -109,6 +109,8 @@ DescribedConfigs broker_configs(const Call<DescribeConfigsRequest>& call, std::s
   add("default.replication.factor", ConfigType::int32,
       catalog::replication_factor(call.context().catalog()));
   add("delete.topic.enable", ConfigType::boolean, true);
+  // Consoles choose their features by it.
+  add("inter.broker.protocol.version", ConfigType::text, "3.9-IV0");
   add("log.cleaner.enable", ConfigType::boolean, true);
   add("log.cleanup.policy", ConfigType::list, "delete");
   add("log.flush.interval.messages", ConfigType::int64, 1);

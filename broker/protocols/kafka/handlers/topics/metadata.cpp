@@ -1,6 +1,7 @@
-// Handles Metadata, DescribeCluster and DescribeAcls.
+// Handles Metadata, DescribeCluster and DescribeTopicPartitions.
 #include "broker/protocols/kafka/codec/messages/metadata.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -51,14 +52,45 @@ void show_requested_replicas(MetadataResponse::Topic& row,
         i < assignment.size() ? std::span(assignment[i]) : std::span<const std::int32_t>());
 }
 
-// One Metadata request. Its steps are: check permissions, create missing topics, find the
+void answer_metadata(const Call<MetadataRequest>& call, const MetadataResponse& response) {
+  call.answer(response);
+}
+
+// Sends one page. REQUIRES: the topics are sorted by name.
+void answer_metadata(const Call<DescribeTopicPartitionsRequest>& call,
+                     const MetadataResponse& whole) {
+  const PartitionCursor& from = call.request().cursor;
+  std::int32_t room = std::max(call.request().max_partitions, 1);
+  DescribeTopicPartitionsResponse page;
+  for (const MetadataResponse::Topic& topic : whole.topics) {
+    if (topic.name < from.topic) continue;
+    std::int32_t next = topic.name == from.topic ? std::max(from.partition, 0) : 0;
+    if (room > 0) {
+      page.topics.push_back({.error = topic.error,
+                             .name = topic.name,
+                             .id = topic.id,
+                             .authorized_operations = topic.authorized_operations});
+      for (; next < std::ssize(topic.partitions) && room > 0; ++next, --room)
+        page.topics.back().partitions.push_back({topic.partitions[static_cast<std::size_t>(next)]});
+      if (next >= std::ssize(topic.partitions)) continue;
+    }
+    page.cursor_marker = 1;
+    page.cursor = {topic.name.value_or(""), next};
+    break;
+  }
+  call.answer(page);
+}
+
+// One request for topics. Its steps are: check permissions, create missing topics, find the
 // operations that are allowed, find the leaders, and answer. The catalog may change between them.
-class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
+template <typename Request>
+class MetadataQuery : public std::enable_shared_from_this<MetadataQuery<Request>> {
  public:
-  explicit MetadataQuery(Call<MetadataRequest> call) : call_(std::move(call)) {}
+  MetadataQuery(Call<Request> call, MetadataRequest request)
+      : call_(std::move(call)), request_(std::move(request)) {}
 
   void start() {
-    const auto& wanted = call_.request().topics;
+    const auto& wanted = request_.topics;
     lists_all_ = !wanted || (wanted->empty() && call_.version() == 0);
     TopicAccess access;
     if (lists_all_) {
@@ -82,7 +114,7 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
   ConnectionContext& context() const { return call_.context(); }
   template <typename Value>
   std::function<void(const Value&)> step(void (MetadataQuery::*next)(const Value&)) {
-    return call_.guard(std::bind_front(next, shared_from_this()));
+    return call_.guard(std::bind_front(next, this->shared_from_this()));
   }
   // A row without a name asks by id.
   std::optional<catalog::Topic> find(const Row& row) const {
@@ -117,8 +149,7 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
                                      rows_[i].name.value_or("")))
         rows_[i].error = ErrorCode::leader_not_available;
     }
-    if (!lists_all_ && call_.request().allows_creation &&
-        context().settings.kafka_auto_create_topics)
+    if (!lists_all_ && request_.allows_creation && context().settings.kafka_auto_create_topics)
       for (std::size_t i = 0; i < rows_.size(); ++i)
         if (rows_[i].error == ErrorCode::none && rows_[i].name && !find(rows_[i]))
           missing_.push_back(i);
@@ -144,7 +175,7 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
   }
 
   void check_operations() {
-    if (!call_.request().wants_topic_operations) return find_leaders();
+    if (!request_.wants_topic_operations) return find_leaders();
     TopicAccess access;
     for (const Row& row : rows_) {
       const std::optional<catalog::Topic> topic = find(row);
@@ -173,7 +204,7 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
     });
     if (rows_.empty() || groups.empty()) return answer();
     for (const GroupId group : groups) {
-      auto found = [self = shared_from_this(), group, count = groups.size()](NodeId leader) {
+      auto found = [self = this->shared_from_this(), group, count = groups.size()](NodeId leader) {
         self->leaders_[group] = leader;
         if (self->leaders_.size() == count) self->answer();
       };
@@ -184,7 +215,7 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
   void answer() {
     const ClusterView view(context());
     MetadataResponse response;
-    describe_brokers(view, response, call_.request().wants_cluster_operations);
+    describe_brokers(view, response, request_.wants_cluster_operations);
     // Without its lease, the node may not have heard of a new topic.
     const bool is_current = context().node().definitions().may_route();
     for (Row& row : rows_) {
@@ -198,7 +229,7 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
       if (!lists_all_ || row.error == ErrorCode::none) response.topics.push_back(std::move(row));
     }
     ConnectionContext& connection = context();
-    call_.answer(response);
+    answer_metadata(call_, response);
     if (view.needs_reconnection())
       connection.fail(
           "this node cannot reach a majority of the cluster, so the client must connect to another "
@@ -222,7 +253,8 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
     show_requested_replicas(row, topic.definition(), view);
   }
 
-  const Call<MetadataRequest> call_;
+  const Call<Request> call_;
+  const MetadataRequest request_;
   bool lists_all_ = false;
   std::vector<Row> rows_;
   std::vector<std::size_t> missing_;  // the rows whose topics are being created
@@ -233,7 +265,7 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
 }  // namespace
 
 void handle(const Call<MetadataRequest>& call) {
-  std::make_shared<MetadataQuery>(call)->start();
+  std::make_shared<MetadataQuery<MetadataRequest>>(call, std::move(call.request()))->start();
 }
 
 void handle(const Call<DescribeClusterRequest>& call) {
@@ -250,9 +282,15 @@ void handle(const Call<DescribeClusterRequest>& call) {
   call.answer(response);
 }
 
-void handle(const Call<DescribeAclsRequest>& call) {
-  call.answer({.error = ErrorCode::security_disabled,
-               .message = "Warren has no ACLs: see the permissions of its users"});
+void handle(const Call<DescribeTopicPartitionsRequest>& call) {
+  MetadataRequest wanted{.allows_creation = false, .wants_topic_operations = true};
+  if (!call.request().topics.empty()) {
+    auto& topics = wanted.topics.emplace();
+    for (const auto& topic : call.request().topics)
+      topics.push_back({.name = topic.name});
+    std::ranges::sort(topics, {}, &MetadataRequest::Topic::name);
+  }
+  std::make_shared<MetadataQuery<DescribeTopicPartitionsRequest>>(call, std::move(wanted))->start();
 }
 
 }  // namespace warren::kafka

@@ -1,0 +1,107 @@
+// Handles the requests for ACLs, quotas, reassignments and leader elections. None changes anything.
+#include "broker/protocols/kafka/codec/messages/cluster_tools.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
+#include "broker/protocols/kafka/handlers/groups/group_requests.h"
+#include "broker/protocols/kafka/handlers/handlers.h"
+
+namespace warren::kafka {
+
+namespace {
+
+constexpr std::string_view no_acls_message =
+    "Warren has no ACLs: use 'warrenctl list_permissions' and 'warrenctl set_permissions'";
+
+template <typename Request>
+void refuse_acls(const Call<Request>& call) {
+  typename Request::Response response;
+  response.outcomes.resize(call.request().resources.size(),
+                           {ErrorCode::security_disabled, no_acls_message});
+  call.answer(response);
+}
+
+bool admits_partitions_of(ConnectionContext& context, const auto& topics) {
+  std::size_t count = 0;
+  for (const auto& topic : topics)
+    count += topic.partitions.size();
+  return admits_partitions(context, count);
+}
+
+void answer_elections(const Call<ElectLeadersRequest>& call,
+                      const std::vector<PartitionAccess>& checked) {
+  ElectLeadersResponse response;
+  for (const PartitionAccess& one : checked) {
+    ErrorCode error = one.error;
+    if (error == ErrorCode::none) error = ErrorCode::election_not_needed;
+    if (error == ErrorCode::coordinator_not_available) error = ErrorCode::request_timed_out;
+    if (response.topics.empty() || response.topics.back().name.data() != one.topic.data())
+      response.topics.push_back({one.topic});
+    response.topics.back().partitions.push_back({one.partition, error});
+  }
+  call.answer(response);
+}
+
+}  // namespace
+
+void handle(const Call<DescribeAclsRequest>& call) {
+  call.answer({.error = ErrorCode::security_disabled, .message = no_acls_message});
+}
+
+void handle(const Call<CreateAclsRequest>& call) {
+  refuse_acls(call);
+}
+
+void handle(const Call<DeleteAclsRequest>& call) {
+  refuse_acls(call);
+}
+
+void handle(const Call<DescribeClientQuotasRequest>& call) {
+  call.answer({});
+}
+
+void handle(const Call<ListPartitionReassignmentsRequest>& call) {
+  call.answer({});
+}
+
+// If this request were not advertised, Terraform would change a replication factor by deleting the
+// topic.
+void handle(const Call<AlterPartitionReassignmentsRequest>& call) {
+  if (!admits_partitions_of(call.context(), call.request().topics)) return;
+  AlterPartitionReassignmentsResponse response;
+  for (const auto& topic : call.request().topics) {
+    response.topics.push_back({topic.name});
+    for (const auto& partition : topic.partitions) {
+      if (partition.replicas) response.error = ErrorCode::invalid_replica_assignment;
+      response.topics.back().partitions.push_back(
+          {partition.index,
+           partition.replicas ? response.error : ErrorCode::no_reassignment_in_progress});
+    }
+  }
+  if (response.error != ErrorCode::none)
+    response.message =
+        "Warren places replicas itself, and each partition has as many as its queue group: keep "
+        "the topic's assignment and replication factor";
+  call.answer(response);
+}
+
+// Each Raft group returns to its preferred leader by itself.
+void handle(const Call<ElectLeadersRequest>& call) {
+  const auto& topics = call.request().topics;
+  if (!topics) return call.answer({});
+  if (!admits_partitions_of(call.context(), *topics)) return;
+  std::vector<PartitionAccess> partitions;
+  for (const NamedPartitions& topic : *topics)
+    for (const std::int32_t index : topic.partitions)
+      partitions.push_back({topic.name, index});
+  check_partitions(call.context(), std::move(partitions), Right::any,
+                   call.guard(std::bind_front(answer_elections, call)));
+}
+
+}  // namespace warren::kafka
