@@ -95,10 +95,14 @@ class KafkaClient(KafkaPeer):
         return {(one.host, one.port) for one in self.call(METADATA, 1, topics=[]).brokers}
 
     def create_topic(self, name: str, partitions: int = 1,
-                     settings: Mapping[str, str] | None = None) -> None:
+                     settings: Mapping[str, str] | None = None, factor: int = -1) -> None:
         given = [{"name": key, "value": value} for key, value in (settings or {}).items()]
         succeeded(self.call(CREATE_TOPICS, 2, topics=[
-            {"name": name, "partitions": partitions, "settings": given}]).topics[0])
+            {"name": name, "partitions": partitions, "settings": given,
+             "replication": factor}]).topics[0])
+
+    def factor_of(self, topic: str) -> int:
+        return len(self.call(METADATA, 1, topics=[topic]).topics[0].partitions[0].replicas)
 
     def settings_of(self, topic: str, *keys: str) -> dict[str, str]:
         [result] = self.call(DESCRIBE_CONFIGS, 1, resources=[{"name": topic, "keys": keys}]).results

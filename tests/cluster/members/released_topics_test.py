@@ -41,7 +41,8 @@ def publish(node: Node, word: str) -> None:
 def write_and_read(client: KafkaClient) -> None:
     """A second call repeats the batches of the first."""
     topics = client.call(METADATA, 1, topics=None).topics
-    assert {row.name: len(row.partitions) for row in topics} == {"events": 1, "orders": 2}
+    assert {row.name: len(row.partitions) for row in topics
+            if not row.name.startswith("single")} == {"events": 1, "orders": 2}
     for (topic, partition), stream in STREAMS.items():
         assert client.produce(topic, partition, [b"new"], producer_id=7, producer_epoch=0,
                               base_sequence=0) == 2
@@ -55,6 +56,14 @@ def check_that_scram_waits(new: Node, old: Node) -> None:
     with connect(new) as client:
         assert client.call(SASL_HANDSHAKE, 1, mechanism="SCRAM-SHA-256").mechanisms == ["PLAIN"]
     new.says("SCRAM needs a finalized upgrade")
+
+
+def check_that_level_5_is_awaited(client: KafkaClient) -> None:
+    """A released node could not alter or import a topic with a setting that it does not know."""
+    with pytest.raises(AssertionError, match="higher feature level"):
+        client.create_topic("single.early", settings={"remote.copy.lag.ms": "0"})
+    client.create_topic("single.early", factor=1)
+    assert client.factor_of("single.early") == 3
 
 
 def test_kafka_waits_for_level_4_and_then_has_the_old_streams(fleet: Fleet) -> None:
@@ -76,6 +85,8 @@ def test_kafka_waits_for_level_4_and_then_has_the_old_streams(fleet: Fleet) -> N
             one.says("Kafka's protocol needs a finalized upgrade")
         else:
             wait_until(lambda: len(client.brokers()) == 1, what="the upgraded node's address")
+        if released.LEVEL == 4:
+            check_that_level_5_is_awaited(client)
     publish(three, "mixed")
     check_that_scram_waits(one, three)
     upgrade(two)
@@ -90,8 +101,10 @@ def test_kafka_waits_for_level_4_and_then_has_the_old_streams(fleet: Fleet) -> N
         wait_until(lambda: len(client.brokers()) == 3, what="the addresses of all nodes")
         write_and_read(client)
         client.commit("group", "orders", 1, 2)
+        client.create_topic("single", factor=1)
     two.kill().start().ready()
     assert scram_accepts(address, "guest", "guest")
     with connect(two) as client:
         write_and_read(client)
         assert client.committed("group", "orders", 1) == (2, "")
+        assert client.factor_of("single") == 1

@@ -61,6 +61,27 @@ def test_a_topic_is_created_altered_described_and_deleted(run, tool, name):
     assert name not in tool(TOPICS, "--list")
 
 
+def test_topics_are_described_in_pages_with_their_assignments(tool, name):
+    for suffix in "ab":
+        tool(TOPICS, f"--create --topic {name}{suffix} --replica-assignment 1:3,2:1,3:2")
+    for size in (1, 2, 3, 6):
+        described = tool(TOPICS, f"--describe --topic {name}. "
+                                 f"--partition-size-limit-per-response {size}")
+        assert re.findall(r"Replicas: (\S+)", described) == ["1,3", "2,1", "3,2"] * 2
+
+
+def test_the_tools_for_replicas_and_acls_get_clear_answers(run, tool, topic, tmp_path):
+    reassign, file = "reassign.ReassignPartitionsCommand", tmp_path / "plan.json"
+    assert "No partition reassignments" in tool(reassign, "--list")
+    file.write_text(json.dumps({"partitions": [{"topic": topic, "partition": 0, "replicas": [1]}]}))
+    assert "places replicas itself" in run(reassign,
+                                           f"--execute --reassignment-json-file {file}")[1]
+    assert "already elected" in tool("LeaderElectionCommand",
+                                     f"--election-type preferred --topic {topic} --partition 0")
+    assert "set_permissions" in run("AclCommand",
+                                    f"--add --allow-principal User:a --topic {topic}")[1]
+
+
 def test_records_are_written_measured_and_deleted(tool, topic, tmp_path):
     tool("ConsoleProducer", f"--topic {topic}", "a\nb\nc\n")
     assert tool(OFFSETS, f"--topic {topic} --time latest") == f"{topic}:0:3\n"

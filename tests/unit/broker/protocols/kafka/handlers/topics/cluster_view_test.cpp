@@ -65,6 +65,18 @@ TEST_F(ClusterViewTest, ASilentNodeLeavesTheBrokersOnlyAfterItsPartitionsHaveMov
   }
 }
 
+TEST_F(ClusterViewTest, AnAssignmentIsShownOnlyWhileItsBrokersCanServeIt) {
+  const ClusterView without_1 = view({NodeId(3)});
+  const auto shown = [&](const std::vector<std::int32_t>& assigned) {
+    auto partition = without_1.partition_in(GroupId(1), NodeId(3));
+    without_1.show_as_requested(partition, 1, assigned);
+    return std::pair(partition.leader, partition.replicas);
+  };
+  EXPECT_THAT(shown({1, 2}), testing::Pair(2, ElementsAre(1, 2)));
+  EXPECT_THAT(shown({1}), testing::Pair(3, ElementsAre(3)));
+  EXPECT_THAT(shown({2, 9}), testing::Pair(3, ElementsAre(3)));
+}
+
 TEST_F(ClusterViewTest, ANodeThatIsCutOffSendsItsClientsToTheOthers) {
   const ClusterView alone = view({});
   EXPECT_EQ(alone.brokers().all().size(), 3u);

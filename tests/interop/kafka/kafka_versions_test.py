@@ -1,0 +1,194 @@
+"""Every version that Kafka 3.9 accepts, encoded from the definitions in its client library."""
+
+import json
+import pathlib
+import re
+import zipfile
+
+import packages
+import pytest
+from apache_kafka import class_path
+from kafka_client import KafkaClient
+from kafka_peer import API_VERSIONS, Api, Record, parse_records, record_batch
+from kafka_topic_requests import describe
+from warren_cluster import wait_until
+
+TYPES = {"int8": "b", "int16": "h", "int32": "i", "int64": "q", "bool": "?", "uuid": "16s",
+         "string": "string", "bytes": "bytes", "records": "bytes"}
+# Earlier versions carry the message formats 0 and 1.
+FIRST = {"Produce": 3, "Fetch": 4}
+# The errors for the values of `fill`. The others answer without one.
+ERRORS = {"CreateTopics": 36, "CreatePartitions": 37, "DeleteTopics": 3, "DeleteGroups": 69,
+          "JoinGroup": 26, "SyncGroup": 25, "Heartbeat": 25, "LeaveGroup": 25, "ElectLeaders": 84,
+          "DescribeAcls": 54, "CreateAcls": 54, "DeleteAcls": 54, "AlterPartitionReassignments": 39}
+
+
+def converted(fields):
+    """A cursor, which is the only struct outside an array, is always null."""
+    found = []
+    for field in fields:
+        name, kind, versions = field["name"], field["type"], field.get("versions")
+        if "tag" in field:
+            continue
+        if kind == "Cursor":
+            found.append((name, "b", versions, -1))
+        elif kind.startswith("[]"):
+            found.append((name, converted(field.get("fields", [])) or [TYPES.get(kind[2:])],
+                          versions))
+        elif field.get("default") in ("-1", "null"):
+            found.append((name, TYPES.get(kind), versions, json.loads(field["default"])))
+        else:
+            found.append((name, TYPES.get(kind), versions))
+    return found
+
+
+@pytest.fixture(scope="module")
+def apis():
+    """By the name of a request: its Api and its versions."""
+    try:
+        packages.need({"mvn": "maven"})
+    except packages.Unavailable as why:
+        pytest.skip(str(why))
+    jars = pathlib.Path(class_path("org.apache.kafka:kafka-clients:3.9.1")).parent
+    with zipfile.ZipFile(jars / "kafka-clients-3.9.1.jar") as jar:
+        messages = {pathlib.Path(path).stem:
+                    json.loads(re.sub(rb"(?m)^\s*//.*", b"", jar.read(path)))
+                    for path in jar.namelist() if path.endswith(".json")}
+    found = {}
+    for title, message in messages.items():
+        if message["type"] == "request":
+            name = title.removesuffix("Request")
+            flexible = int(message["flexibleVersions"].replace("none", "999").rstrip("+"))
+            last = int(message["validVersions"].split("-")[-1])
+            found[name] = (Api(message["apiKey"], flexible, converted(message["fields"]),
+                               converted(messages[f"{name}Response"]["fields"])),
+                           range(FIRST.get(name, 0), last + 1))
+    return found
+
+
+def fill(fields, values):
+    """Each array of structs has one element, and `values` apply at every depth."""
+    filled = {}
+    for name, kind, *_ in fields:
+        if name in values:
+            filled[name] = values[name]
+        elif isinstance(kind, list):
+            filled[name] = [fill(kind, values) if isinstance(kind[0], tuple)
+                            else values["Name"] if kind == ["string"] else 0]
+    return filled
+
+
+def all_named(name, struct):
+    found = [struct[name]] if name in struct else []
+    for value in struct.values():
+        if isinstance(value, list):
+            found += [one for item in value if isinstance(item, dict)
+                      for one in all_named(name, item)]
+    return found
+
+
+@pytest.fixture
+def client(cluster):
+    with KafkaClient(cluster.kafka_address(1)) as opened:
+        yield opened
+
+
+@pytest.fixture
+def ask(apis, client, topic):
+    """ask(request, version, **values) concerns `topic`, and a group of the same name."""
+    common = dict.fromkeys(("Name", "Topic", "ResourceName", "GroupId", "groupId", "Key"), topic)
+    common |= {"Acks": -1, "Records": record_batch([b"value"]), "TransactionalId": None,
+               "TimeoutMs": 60_000, "ResourceType": 2, "Configs": [], "EndpointType": 1,
+               "ResponsePartitionLimit": 10}
+    return lambda name, version, **values: client.call(
+        apis[name][0], version, **fill(apis[name][0].request, common | values))
+
+
+def test_each_served_request_is_answered_in_every_version(apis, ask, client, topic):
+    served = {one.key: one for one in client.call(API_VERSIONS, 0).apis}
+    special = {"Fetch": {"TopicId": describe(client, topic).id},
+               "DeleteTopics": {"Name": f"{topic}.absent"},
+               "DeleteGroups": {"Name": f"{topic}.absent"}}
+    assert all(apis[name][0].key in served for name in (
+        *ERRORS, "ListPartitionReassignments", "DescribeClientQuotas", "DescribeTopicPartitions"))
+    for name, (api, versions) in apis.items():
+        if api.key not in served or re.search("Sasl|Scram", name):
+            continue
+        assert served[api.key].min <= versions[0], name
+        client.commit(topic, topic, 0, 0)
+        for version in versions:
+            errors = all_named("ErrorCode", ask(name, version, **special.get(name, {})))
+            assert max(errors, key=abs) == ERRORS.get(name, 0), (name, version)
+
+
+def test_the_oldest_commits_are_stored(ask):
+    for version in (0, 1):
+        ask("OffsetCommit", version, CommittedOffset=7 + version, CommittedMetadata="note")
+        [stored] = ask("OffsetFetch", version).Topics[0].Partitions
+        assert (stored.CommittedOffset, stored.Metadata) == (7 + version, "note")
+
+
+def test_the_oldest_description_marks_defaults(ask, create_topic):
+    described = ask("DescribeConfigs", 0, ConfigurationKeys=None,
+                    ResourceName=create_topic(1, {"segment.ms": "5"}))
+    assert [one.Name for one in described.Results[0].Configs if not one.IsDefault] == ["segment.ms"]
+
+
+def test_the_oldest_and_the_newest_lists_of_offsets(ask, client, topic):
+    client.produce(topic, 0, [Record(b"", timestamp=time) for time in (10, 20, 30)])
+    for time, count, expected in [(-1, 1, [3]), (-1, 9, [3, 0]), (-2, 9, [0]), (-1, 0, []),
+                                  (20, 1, [1]), (99, 1, [3])]:
+        answer = ask("ListOffsets", 0, Timestamp=time, MaxNumOffsets=count)
+        assert all_named("OldStyleOffsets", answer) == [expected]
+    for version, time, expected in [(7, -4, (35, -1)), (8, -4, (0, 0)), (9, -5, (0, -1))]:
+        [found] = ask("ListOffsets", version, Timestamp=time).Topics[0].Partitions
+        assert (found.ErrorCode, found.Offset) == expected
+
+
+def test_a_fetch_names_its_topic_by_id(ask, client, topic):
+    client.produce(topic, 0, [b"value"])
+    for topic_id, error, records in [(describe(client, topic).id, 0, [Record(b"value")]),
+                                     (b"\1" * 16, 100, [])]:
+        answer = ask("Fetch", 17, TopicId=topic_id, SessionEpoch=0, MinBytes=1, MaxWaitMs=60_000,
+                     MaxBytes=999, PartitionMaxBytes=999)
+        assert (answer.SessionId, answer.Responses[0].TopicId) == (0, topic_id)
+        [found] = answer.Responses[0].Partitions
+        assert (found.ErrorCode, parse_records(found.Records)) == (error, records)
+
+
+def test_a_monitoring_user_sees_the_lag_and_can_do_nothing_else(apis, api, client, peer, topic):
+    client.produce(topic, 0, [b"secret"])
+    client.commit(topic, topic, 0, 1)
+    values = dict.fromkeys(("Name", "Topic", "ResourceName", "GroupId", "Key"), topic) | {
+        "Timestamp": -1, "ResourceType": 2, "IncludeAuthorizedOperations": True, "Acks": 1}
+    listings = {"Metadata": 4, "ListOffsets": 1, "DescribeConfigs": 0, "FindCoordinator": 0,
+                "DescribeGroups": 3, "OffsetFetch": 1}
+    others = {"Fetch": 4, "Produce": 3, "OffsetCommit": 2, "JoinGroup": 0, "DeleteGroups": 0,
+              "OffsetDelete": 0, "DeleteTopics": 0, "DeleteRecords": 0, "AlterConfigs": 0}
+
+    def answer(name):
+        request = apis[name][0]
+        return users[0].call(request, (listings | others)[name], **fill(request.request, values))
+
+    def allowed():
+        return {name for name in listings | others
+                if not {29, 30} & set(all_named("ErrorCode", answer(name)))}
+
+    def set_tags(tags):
+        api.do("PUT", f"users/{topic}", {"password": "secret", "tags": tags})
+
+    set_tags("monitoring")
+    api.do("PUT", f"permissions/%2f/{topic}", dict.fromkeys(("configure", "write", "read"), "^$"))
+    users = [peer(node, user=topic, password="secret") for node in (1, 2, 3)]
+    assert allowed() == set(listings)
+    assert all_named("Offset", answer("ListOffsets")) == [1]
+    assert all_named("CommittedOffset", answer("OffsetFetch")) == [1]
+    assert all_named("AuthorizedOperations", answer("DescribeGroups")) == [1 << 8]
+    wait_until(lambda: any(topic in all_named("GroupId", user.call(apis["ListGroups"][0], 0))
+                           for user in users))
+    set_tags("management")
+    assert not allowed()
+    set_tags("monitoring")
+    api.do("DELETE", f"permissions/%2f/{topic}")
+    assert not allowed()
+    api.do("DELETE", f"users/{topic}")
