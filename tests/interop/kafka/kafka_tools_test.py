@@ -28,8 +28,7 @@ def extend(client, topic, count, *assigned):
         {"name": topic, "count": count, "assignments": assignments}]).topics[0].error
 
 
-def test_requested_replicas_survive_changes_an_export_and_a_backup(cluster, api, peer, name,
-                                                                   tmp_path):
+def test_requested_replicas_survive_changes_and_an_export(api, peer, name):
     def enter(vhost):
         api.do("PUT", f"vhosts/{vhost}")
         api.do("PUT", f"permissions/{vhost}/guest", EVERYTHING)
@@ -63,10 +62,7 @@ def test_requested_replicas_survive_changes_an_export_and_a_backup(cluster, api,
                     {"replica_assignment": [[1, 1]]}):
         assert api.ask("POST", f"definitions/{name}",
                        {"warren_topics": [row | invalid]}).status == 400
-    cluster.ctl(1, "backup", "--share", "100", "--vhost", name, str(tmp_path))
-    cluster.ctl(1, "restore", "--vhost", name, "--to-vhost", f"{name}.restored", str(tmp_path))
-    check(enter(f"{name}.restored"))
-    for suffix in ("", ".imported", ".restored"):
+    for suffix in ("", ".imported"):
         api.do("DELETE", f"vhosts/{name}{suffix}")
 
 
@@ -89,8 +85,12 @@ def test_an_internal_name_is_refused_unless_its_stream_exists(cluster, channel):
 
 
 def test_the_nodes_behind_one_address_are_one_broker():
-    def is_one_broker(client):
-        answer = client.call(METADATA, 12, topics=[{"name": "orders"}])
+    def metadata():
+        with KafkaClient(cluster.kafka_address(3)) as fresh:
+            return fresh.call(METADATA, 12, topics=[{"name": "orders"}])
+
+    def is_one_broker():
+        answer = metadata()
         return [one.id for one in answer.brokers] == [answer.controller] == [1] and all(
             part.leader == 1 and 1 in part.in_sync and len(set(part.replicas)) == 2
             for part in answer.topics[0].partitions)
@@ -107,17 +107,17 @@ def test_the_nodes_behind_one_address_are_one_broker():
         cluster.wait_for_preferred_leaders()
         with KafkaClient(cluster.kafka_address(3)) as client:
             assert create(client, "orders", partitions=6, replicas=2).error == 0
-            wait_until(lambda: is_one_broker(client))
+            wait_until(is_one_broker)
             for group in "abcdef":
                 client.commit(group, "orders", 0, 0)
-            assert len(client.call(LIST, 0).groups) == 6
+            wait_until(lambda: len(client.call(LIST, 0).groups) == 6)
             own, other = client.call(DESCRIBE_CONFIGS, 4, resources=[
                 {"type": 4, "name": broker, "keys": ["node.id", "inter.broker.protocol.version"]}
                 for broker in "19"]).resources
             assert ([one.value for one in own.configs], other.error) == (["3.9-IV0", "1"], 42)
             cluster.kill(1)
-            wait_until(lambda: any(part.offline for part in describe(client, "orders").partitions))
-            assert is_one_broker(client)
+            wait_until(lambda: any(part.offline for part in metadata().topics[0].partitions))
+            wait_until(is_one_broker)
             cluster.kill(2)
             wait_until(lambda: is_closed(client))
             wait_until(lambda: "through its load balancer" in cluster.log(3))

@@ -304,7 +304,7 @@ def test_a_restart_and_a_backup_keep_ids_and_an_export_only_the_settings(tmp_pat
             api.do("PUT", f"queues/%2F/{topic}", {"durable": True, "arguments": STREAM})
         assert "warren_topics" not in api.get("definitions")
         with KafkaPeer(cluster.kafka_address(1)) as client:
-            assert create(client, "super", partitions=3, configs=compact).error == 0
+            assert create(client, "super", partitions=3, replicas=1, configs=compact).error == 0
             client.call(ALTER_CONFIGS, 2, resources=[{"name": "plain", "configs": compact}])
         api.do("DELETE", "queues/%2F/super-2")
         ids, state = observed("/")
@@ -315,6 +315,7 @@ def test_a_restart_and_a_backup_keep_ids_and_an_export_only_the_settings(tmp_pat
         cluster.ctl(1, "restore", "--vhost", "/", "--to-vhost", "restored", str(tmp_path))
         admit("restored")
         assert observed("restored") == (ids, state)
+        assert api.get("definitions/restored")["warren_topics"][1]["replication_factor"] == 1
 
         exported = api.get("definitions/%2F")
         api.do("PUT", "vhosts/imported")
