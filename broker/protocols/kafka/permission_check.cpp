@@ -32,20 +32,15 @@ Result<void> check_sees_topic(const ConnectionContext& context, std::string_view
   return check(catalog::partition_name(name, 0)) ? Result<void>() : check(name);
 }
 
-bool has_monitoring_tag(const std::vector<std::string>& tags) {
-  return std::ranges::any_of(
-      tags, [](const std::string& tag) { return tag == "monitoring" || tag == "administrator"; });
-}
-
 // For a user of the catalog, the loss of the tag or of the vhost applies to the next request.
 bool monitors_vhost(const ConnectionContext& context) {
   const auth::Identity& user = context.client.login().user();
   const catalog::Snapshot& catalog = context.catalog();
   if (user.verified_at && !catalog::is_same_user(catalog, user.name, *user.verified_at))
     return false;
-  if (user.authorizer) return has_monitoring_tag(user.tags);
+  if (user.authorizer) return user.has_tag("monitoring");
   const catalog::UserInfo* stored = catalog.user(user.name);
-  return stored != nullptr && has_monitoring_tag(stored->tags) &&
+  return stored != nullptr && std::ranges::count(stored->tags, "monitoring") != 0 &&
          catalog.permission(user.name, context.vhost()) != nullptr;
 }
 

@@ -16,7 +16,7 @@ enum class Right : std::uint8_t {
   configure,
   write,
   read,
-  // A user with the tag `monitoring` or `administrator` has the following rights on every name.
+  // A user with the tag `monitoring` has the following rights on every name.
   inspect,  // offsets, sizes and members; other users need read permission
   any,
   // The name is a topic's, which need not exist. Only a user with this right may learn that a topic
