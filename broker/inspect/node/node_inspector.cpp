@@ -8,6 +8,7 @@
 #include "broker/inspect/argument_rows.h"
 #include "broker/inspect/node/ages/age_queries.h"
 #include "broker/inspect/node/connection_details.h"
+#include "broker/inspect/node/folded_topics.h"
 #include "broker/inspect/node/history/history_rows.h"
 #include "broker/inspect/node/legacy_queries.h"
 #include "broker/inspect/node/queue_rows.h"
@@ -39,6 +40,18 @@ std::vector<QueueIndex::Queue> first_batch(const std::vector<QueueIndex::Queue>&
     if (batch.size() == most_named_queues || bytes >= batch_argument_bytes) break;
     batch.push_back(queues[position]);
     bytes += batch.back()->arguments_octets.size();
+  }
+  return batch;
+}
+
+// Replaces topics with their streams, and shortens the batch accordingly.
+std::vector<QueueIndex::Queue> unfolded_batch(const catalog::Snapshot& catalog,
+                                              const std::vector<QueueIndex::Queue>& queues) {
+  std::vector<QueueIndex::Queue> batch;
+  for (const QueueIndex::Queue queue : queues) {
+    const inspect::CatalogQueues streams = inspect::unfolded(catalog, *queue);
+    if (!batch.empty() && batch.size() + streams.size() > most_named_queues) break;
+    batch.insert(batch.end(), streams.begin(), streams.end());
   }
   return batch;
 }
@@ -230,14 +243,20 @@ void NodeInspector::page(const inspect::Scope& scope, inspect::QueueChoice choic
 void NodeInspector::select(const inspect::Scope& scope, inspect::QueueChoice choice,
                            std::move_only_function<void(inspect::QueueSelection)> done) {
   choose(scope, choice,
-         [this, scope, done = std::move(done)](const QueueIndex::Catalog& catalog,
-                                               Chosen chosen) mutable {
+         [this, scope, folds = choice.folds_topics, done = std::move(done)](
+             const QueueIndex::Catalog& catalog, Chosen chosen) mutable {
            const auto queues =
                std::make_shared<const std::vector<QueueIndex::Queue>>(std::move(chosen.rows));
-           const auto fetch = [this, scope, catalog, queues](
+           const auto fetch = [this, scope, catalog, queues, folds](
                                   std::span<const std::size_t> positions,
                                   inspect::Done<inspect::Queue> fetched) {
-             fetch_rows(catalog, scope, first_batch(*queues, positions), std::move(fetched));
+             auto batch = first_batch(*queues, positions);
+             if (!folds) return fetch_rows(catalog, scope, std::move(batch), std::move(fetched));
+             auto fold = [catalog,
+                          fetched = std::move(fetched)](std::vector<inspect::Queue> rows) mutable {
+               fetched(inspect::folded_rows(*catalog, std::move(rows)));
+             };
+             fetch_rows(catalog, scope, unfolded_batch(*catalog, batch), std::move(fold));
            };
            done({chosen.seen, chosen.matching, queues->size(), fetch});
          });

@@ -1,5 +1,6 @@
 #include "broker/inspect/node/queue_index.h"
 #include "broker/catalog/arguments.h"
+#include "broker/inspect/node/folded_topics.h"
 
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -24,7 +25,7 @@ bool is_before(Queue a, Queue b) {
 
 // The queues and their names are scattered in memory, so both are prefetched.
 void add_matching(std::vector<Queue>& to, std::span<const Queue> queues,
-                  const inspect::QueueChoice& choice) {
+                  const inspect::QueueChoice& choice, const catalog::Snapshot& catalog) {
   if (!choice.matches) {
     to.insert(to.end(), queues.begin(), queues.end());
     return;
@@ -34,7 +35,9 @@ void add_matching(std::vector<Queue>& to, std::span<const Queue> queues,
       __builtin_prefetch(&queues[i + 2 * ahead]->name);
       __builtin_prefetch(queues[i + ahead]->name.data());
     }
-    if (choice.matches(queues[i]->name)) to.push_back(queues[i]);
+    const auto topic =
+        choice.folds_topics ? inspect::folded_topic_of(catalog, *queues[i]) : std::nullopt;
+    if (choice.matches(topic ? topic->name() : queues[i]->name)) to.push_back(queues[i]);
   }
 }
 
@@ -48,7 +51,8 @@ std::vector<Queue> of_types(std::span<const Queue> queues, const std::vector<std
 
 // Queues of equal size keep their order in `queues`.
 std::vector<Queue> page_by_size(std::span<const Queue> queues, std::span<const SizeRow> sizes,
-                                const inspect::QueueChoice& choice) {
+                                const inspect::QueueChoice& choice,
+                                const catalog::Snapshot& catalog) {
   boost::unordered_flat_map<QueueId, std::uint64_t, std::hash<QueueId>> size_of(sizes.size());
   for (const SizeRow& row : sizes)
     size_of[row.queue] += row.size;
@@ -58,6 +62,10 @@ std::vector<Queue> page_by_size(std::span<const Queue> queues, std::span<const S
     if (i + ahead < queues.size()) __builtin_prefetch(&queues[i + ahead]->id);
     const auto size = size_of.find(queues[i]->id);
     order.emplace_back(size == size_of.end() ? 0 : size->second, i);
+    if (!choice.folds_topics) continue;
+    if (const auto topic = inspect::folded_topic_of(catalog, *queues[i]))
+      for (const Queue stream : topic->streams())
+        if (stream != queues[i]) order.back().first += size_of[stream->id];
   }
   const auto is_first = [&](const auto& a, const auto& b) {
     return choice.reversed ? b < a : a < b;
@@ -93,12 +101,13 @@ inspect::Page<Queue> QueueIndex::choose(const Catalog& catalog, const std::strin
     std::span<const Queue> queues(begin, end);
     std::vector<Queue> typed;
     if (!choice.types.empty()) queues = typed = of_types(queues, choice.types);
+    if (choice.folds_topics) queues = typed = inspect::folded(*catalog, queues);
     seen += queues.size();
-    add_matching(matching, queues, choice);
+    add_matching(matching, queues, choice, *catalog);
   }
   inspect::Page<Queue> page{seen, matching.size(), {}};
   if (choice.measure != inspect::Measure::none) {
-    page.rows = page_by_size(matching, sizes, choice);
+    page.rows = page_by_size(matching, sizes, choice, *catalog);
     return page;
   }
   if (choice.by_name && !matching.empty() && matching.front()->vhost != matching.back()->vhost) {

@@ -78,6 +78,7 @@ json::object definition_of(const inspect::Queue& queue) {
     out["warren_paused_by"] = queue.paused_by;
     out["warren_paused_at"] = inspect::pause_time_text(queue.paused_at_ms);
   }
+  if (queue.topic_partitions.unsent > 0) out["warren_partitions"] = queue.topic_partitions.unsent;
   if (!queue.notice.empty()) out["warren_notice"] = queue.notice;
   if (queue.exclusive) out["owner_pid_details"] = peer_json(queue.owner_connection);
   return out;
@@ -160,15 +161,17 @@ awaitable<Response> list_queues(inspect::Inspector& inspector, Request request, 
       query->cuts ? measure_named(query->sort) : inspect::Measure::none;
   const bool chosen_early = query->sort.empty() || query->sort == "name" ||
                             query->sort == "vhost" || measure != inspect::Measure::none;
+  const bool folds = request.query_value("fold_topics") == "true";
   const std::size_t queues = inspector.own_status().queues;
   auto stats = Stats::of(request, runtime::wall_ms_now(),
-                         chosen_early ? std::min(queues, query->count()) : queues);
+                         chosen_early && !folds ? std::min(queues, query->count()) : queues);
   if (!stats) co_return stats.error();
   if (stats->on && names_only_totals(*query)) *stats = {.on = false, .queue_totals = true};
   inspect::QueueChoice choice = co_await visible_queues(inspector, request);
   choice.matches = query->matches;
   choice.types = config::words(request.query_value("type").value_or(""));
   if (choice.types.size() > 3) co_return bad_request("type must list classic, quorum or stream");
+  choice.folds_topics = folds;
   if (chosen_early) {
     choice.by_name = query->sort == "name";
     choice.measure = measure;

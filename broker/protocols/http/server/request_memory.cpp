@@ -48,7 +48,8 @@ std::size_t memory_for_queues(const Request& request, std::size_t queues) {
   constexpr std::size_t row_bytes = 2048, batch_rows = 2000;
   const auto query = ListQuery::of(request);
   if (!query) return 0;
-  if (query->cuts && query->sort.empty()) return std::min(queues, query->count()) * row_bytes;
+  if (query->cuts && query->sort.empty() && !request.query.contains("fold_topics"))
+    return std::min(queues, query->count()) * row_bytes;
   return std::min(queues, batch_rows) * row_bytes + queues * 64;
 }
 
