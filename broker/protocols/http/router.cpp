@@ -158,7 +158,8 @@ boost::asio::awaitable<Response> route(Context& context, Request request) {
   auto user = co_await evictable(request.set_evictable, log_in(context, request));
   if (!user) co_return std::move(user).error();
   request.user = *std::move(user);
-  const bool is_action_of_page = may_change_state(request) && uses_session(request);
+  const bool is_search = match.route != nullptr && match.route->pattern.ends_with("/search");
+  const bool is_action_of_page = may_change_state(request) && !is_search && uses_session(request);
   const std::string user_name = request.user.name;
   Response response = co_await dispatch(context, std::move(match), std::move(request));
   if (is_action_of_page) context.state->updates.on_action_of(user_name);

@@ -25,6 +25,8 @@ constexpr std::array route_tables{
     &stream_state_routes,
     &kafka_topic_routes,
     &kafka_topic_edit_routes,
+    &kafka_record_routes,
+    &kafka_produce_routes,
     &kafka_group_routes,
     &kafka_group_change_routes,
     &vhost_routes,

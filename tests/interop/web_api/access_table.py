@@ -92,6 +92,9 @@ LISTS = {
     DELETE warren/retained/:vhost
     GET warren/kafka/topics/:vhost warren/kafka/topics/:vhost/:topic
     GET warren/kafka/topics/:vhost/:topic/partitions warren/kafka/streams/:vhost/:queue
+    GET warren/kafka/topics/:vhost/:topic/settings warren/kafka/topics/:vhost/:topic/access
+    GET warren/kafka/topics/:vhost/:topic/values/:partition/:offset
+    POST warren/kafka/topics/:vhost/:topic/search warren/kafka/topics/:vhost/:topic/records
     PUT warren/kafka/topics/:vhost/:topic
     POST warren/kafka/topics/:vhost/:topic/settings warren/kafka/topics/:vhost/:topic/partitions
     DELETE warren/kafka/topics/:vhost/:topic

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <chrono>
@@ -11,6 +12,7 @@
 #include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/service_client.h"
+#include "broker/protocols/http/visibility.h"
 #include "broker/service/reactor_context.h"
 
 namespace warren::http {
@@ -81,6 +83,18 @@ KafkaClient::Answer<void> KafkaClient::wait_until(std::function<bool()> is_over)
   }
   if (failure_) co_return std::unexpected(error_response(503, "service_unavailable", *failure_));
   co_return std::expected<void, Response>();
+}
+
+KafkaClient::Answer<kafka::Verdicts> KafkaClient::verdicts(
+    std::function<void(const OnVerdicts&)> check) {
+  std::optional<kafka::Verdicts> decided;
+  ++connection_.started_requests;
+  check(connection_.callbacks.guard([&](const kafka::Verdicts& all) { decided = all; }));
+  const auto waited = co_await wait_until([&] { return decided.has_value(); });
+  if (!waited) co_return std::unexpected(waited.error());
+  if (std::ranges::count(*decided, kafka::Verdict::unavailable) != 0)
+    co_return std::unexpected(authorizer_outage());
+  co_return *std::move(decided);
 }
 
 KafkaClient::Answer<kafka::Reader> KafkaClient::response_body(kafka::Api api) {

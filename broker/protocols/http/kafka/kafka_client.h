@@ -19,6 +19,7 @@
 #include "broker/protocols/kafka/call.h"
 #include "broker/protocols/kafka/codec/error_code.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
+#include "broker/protocols/kafka/permission_check.h"
 #include "broker/service/client.h"
 #include "broker/service/sinks.h"
 
@@ -26,7 +27,7 @@ namespace warren::http {
 
 class KafkaClient final : private service::ClientSink {
  public:
-  // An error is the response to the HTTP request. After one, the client may only be destroyed.
+  // An error is the response to the HTTP request. After one, make no further call.
   template <typename T>
   using Answer = boost::asio::awaitable<std::expected<T, Response>>;
 
@@ -60,6 +61,10 @@ class KafkaClient final : private service::ClientSink {
     CHECK(reader->ok(), "the response to {} cannot be decoded", Message::api.name);
     co_return response;
   }
+
+  // `check` starts a check of permissions. Error: 503, also if a verdict is unavailable.
+  using OnVerdicts = std::function<void(const kafka::Verdicts&)>;
+  Answer<kafka::Verdicts> verdicts(std::function<void(const OnVerdicts&)> check);
 
   // For the parts of handlers that need no request. Their callbacks must call wake().
   kafka::ConnectionContext& connection() { return connection_; }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <boost/asio/awaitable.hpp>
+#include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <cstdint>
 #include <memory>
@@ -19,9 +20,11 @@
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/background_listing.h"
 #include "broker/protocols/http/kafka/group_survey.h"
+#include "broker/protocols/http/kafka/kafka_client.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/visibility.h"
+#include "broker/protocols/kafka/handlers/topics/topic_access.h"
 #include "broker/protocols/kafka/monitoring/enabled_nodes.h"
 
 namespace warren::http {
@@ -50,11 +53,12 @@ std::string_view cleanup_policy_of(const catalog::TopicSettings& settings) {
 }
 
 json::object kafka_topic_json(const catalog::Topic& topic, kafka::StreamStates states) {
-  std::uint64_t records = 0, bytes = 0, unknown = 0;
+  std::uint64_t records = 0, bytes = 0, ends = 0, unknown = 0;
   for (const catalog::QueueInfo* stream : topic.streams()) {
     const inspect::LogState* state = kafka::find_state(states, stream->id);
     records += state != nullptr ? state->records : 0;
     bytes += state != nullptr ? state->bytes : 0;
+    ends += state != nullptr ? state->end : 0;
     unknown += state != nullptr ? 0 : 1;
   }
   return {{"vhost", topic.vhost()},
@@ -65,6 +69,7 @@ json::object kafka_topic_json(const catalog::Topic& topic, kafka::StreamStates s
           {"unavailable_partitions", unknown},
           {"records", unknown == 0 ? json::value(records) : json::value()},
           {"bytes", unknown == 0 ? json::value(bytes) : json::value()},
+          {"known_end_offsets", ends},
           {"cleanup_policy", std::string(cleanup_policy_of(topic.settings()))}};
 }
 
@@ -93,6 +98,16 @@ std::optional<catalog::Topic> topic_in_path(const catalog::Snapshot* catalog,
                                             const Request& request) {
   if (catalog == nullptr) return std::nullopt;
   return catalog::find_topic(*catalog, request.at("vhost"), request.at("topic"));
+}
+
+std::vector<catalog::DescribedSetting> settings_of_topic(const Context& context,
+                                                         const catalog::Snapshot& catalog,
+                                                         const catalog::Topic& topic) {
+  const catalog::TopicDefaults defaults{
+      catalog::write_quorum(catalog),
+      std::min<std::uint64_t>(context.settings.kafka_max_request_size,
+                              context.settings.max_message_size)};
+  return catalog::describe_settings(catalog, topic, defaults);
 }
 
 awaitable<Response> get_kafka_topics(Context& context, Request request) {
@@ -126,14 +141,57 @@ awaitable<Response> get_kafka_topic(Context& context, Request request) {
   co_return co_await answer_aside(context.inspector, [&] {
     json::object out = kafka_topic_json(*topic, *states);
     json::object& settings = out["settings"].emplace_object();
-    const catalog::TopicDefaults defaults{
-        catalog::write_quorum(*catalog),
-        std::min<std::uint64_t>(context.settings.kafka_max_request_size,
-                                context.settings.max_message_size)};
-    for (const auto& setting : catalog::describe_settings(*catalog, *topic, defaults))
+    for (const auto& setting : settings_of_topic(context, *catalog, *topic))
       settings[std::string(setting.info->name)] = setting.value;
     return one_response(request, json::array{std::move(out)});
   });
+}
+
+awaitable<Response> get_kafka_topic_settings(Context& context, Request request) {
+  const auto catalog = context.catalog();
+  const auto topic = topic_in_path(catalog.get(), request);
+  if (!topic) co_return not_found();
+  json::array rows;
+  for (const auto& setting : settings_of_topic(context, *catalog, *topic)) {
+    const char* source = setting.source == catalog::SettingSource::topic    ? "topic"
+                         : setting.source == catalog::SettingSource::stream ? "stream"
+                                                                            : "default";
+    rows.push_back(json::object{{"name", std::string(setting.info->name)},
+                                {"value", setting.value},
+                                {"source", source},
+                                {"default", setting.default_value},
+                                {"effect", std::string(setting.info->effect)}});
+  }
+  co_return list_response(request, std::move(rows));
+}
+
+// Whether the user may change the topic, and may write and read at least one of its partitions.
+awaitable<Response> get_kafka_topic_access(Context& context, Request request) {
+  const auto catalog = context.catalog();
+  const auto topic = topic_in_path(catalog.get(), request);
+  if (!topic) co_return not_found();
+  const auto client = KafkaClient::open(context, request);
+  if (!client) co_return client.error();
+  kafka::ConnectionContext& connection = (*client)->connection();
+  json::object rights;
+  for (const auto& [name, right] :
+       {std::pair("configure", kafka::Right::configure), std::pair("write", kafka::Right::write),
+        std::pair("read", kafka::Right::read)}) {
+    const auto verdicts = co_await (*client)->verdicts([&](const auto& then) {
+      if (right == kafka::Right::configure) {
+        kafka::TopicAccess change;
+        change.add_change(*topic);
+        return change.check(connection, then);
+      }
+      std::vector<kafka::Permission> permissions;
+      for (const catalog::QueueInfo* stream : topic->streams())
+        permissions.push_back({right, stream->name});
+      kafka::check_permissions(connection, permissions, then);
+    });
+    if (!verdicts) co_return verdicts.error();
+    rights[name] = std::ranges::count(*verdicts, kafka::Verdict::allowed) != 0;
+  }
+  co_return Response{200, std::move(rights)};
 }
 
 awaitable<Response> get_kafka_partitions(Context& context, Request request) {
@@ -194,6 +252,8 @@ std::span<const Route> kafka_topic_routes() {
       {"GET", "warren/kafka/topics/:vhost", get_kafka_topics, vhost},
       {"GET", "warren/kafka/topics/:vhost/:topic", get_kafka_topic, vhost},
       {"GET", "warren/kafka/topics/:vhost/:topic/partitions", get_kafka_partitions, vhost},
+      {"GET", "warren/kafka/topics/:vhost/:topic/settings", get_kafka_topic_settings, vhost},
+      {"GET", "warren/kafka/topics/:vhost/:topic/access", get_kafka_topic_access, vhost},
       {"GET", "warren/kafka/streams/:vhost/:queue", get_topic_of_stream, vhost},
   });
   return routes;

@@ -18,6 +18,7 @@
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/visibility.h"
 #include "broker/protocols/http/web/browser_rules.h"
+#include "broker/protocols/kafka/monitoring/enabled_nodes.h"
 #include "broker/runtime/system_clock.h"
 
 namespace warren::http {
@@ -67,6 +68,7 @@ awaitable<Response> get_session(Context& context, Request request) {
                          user.expires_at_ms ? json::value(*user.expires_at_ms) : json::value()},
                         {"node", context.settings.node_name},
                         {"cluster_name", catalog->cluster_name()},
+                        {"kafka_enabled", kafka::is_enabled_on_any_node(*catalog)},
                         {"permissions", own_permissions(*catalog, request)}}};
 }
 
