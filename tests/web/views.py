@@ -19,6 +19,8 @@ VIEWS = {
     "stream": ("/queues/shop/audit?tab=messages", "order-48202"),
     "kafka-topics": ("/kafka-topics", "audit"),
     "kafka-topic": ("/kafka-topics/shop/audit", "End offset"),
+    "kafka-records": ("/kafka-topics/shop/audit?tab=records&start=oldest", "48202"),
+    "kafka-settings": ("/kafka-topics/shop/audit?tab=settings", "cleanup.policy"),
     "kafka-groups": ("/kafka-groups", "analytics"),
     "kafka-group": ("/kafka-groups/shop/analytics", "Committed offset"),
     "exchanges": ("/exchanges?vhost=shop", "storefront"),

@@ -17,7 +17,14 @@ interface Row {
   isNew?: boolean;
 }
 
-function RowInputs({ name, row, remove }: { name: string; row: Row; remove: () => void }) {
+interface RowProps {
+  name: string;
+  row: Row;
+  untyped?: boolean;
+  remove: () => void;
+}
+
+function RowInputs({ name, row, untyped, remove }: RowProps) {
   const element = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     if (row.isNew) element.current?.querySelectorAll("input")[row.key ? 1 : 0]?.focus();
@@ -31,7 +38,7 @@ function RowInputs({ name, row, remove }: { name: string; row: Row; remove: () =
         placeholder={row.placeholder ?? "Value"}
         defaultValue={row.value}
       />
-      <select name={`${name}.type`} aria-label="Value type">
+      <select name={`${name}.type`} aria-label="Value type" hidden={untyped}>
         {valueTypes.map((type) => (
           <option key={type} selected={type === row.type}>
             {type}
@@ -48,9 +55,11 @@ interface Props {
   name: string;
   initial?: FieldTable;
   suggestions?: Suggestion[];
+  /** All values are strings. */
+  untyped?: boolean;
 }
 
-export function TableField({ label, name, initial = {}, suggestions = [] }: Props) {
+export function TableField({ label, name, initial = {}, suggestions = [], untyped }: Props) {
   const [rows, setRows] = useState<Row[]>(() =>
     Object.entries(initial).map(([key, value]) => ({
       key,
@@ -69,6 +78,7 @@ export function TableField({ label, name, initial = {}, suggestions = [] }: Prop
           key={row}
           name={name}
           row={row}
+          untyped={untyped}
           remove={() => setRows(rows.filter((other) => other !== row))}
         />
       ))}

@@ -1,7 +1,8 @@
-import { signal } from "@preact/signals";
+import { computed, signal } from "@preact/signals";
 import { api } from "../api/client";
 import type { InVhost } from "../api/types";
 import { encoded } from "../browser/location";
+import { session } from "../session/session";
 
 export interface KafkaStatus {
   enabled: boolean;
@@ -17,7 +18,9 @@ export interface Topic extends InVhost {
   records: number | null;
   bytes: number | null;
   cleanup_policy: string;
-  settings?: Record<string, string>;
+  super_stream: boolean;
+  /** Their sum, which changes when a record arrives. */
+  known_end_offsets: number;
 }
 
 export interface Group extends InVhost {
@@ -38,14 +41,16 @@ export const topicPath = ({ vhost, name }: InVhost) =>
 export const groupPath = ({ vhost, name }: InVhost) =>
   encoded`warren/kafka/groups/${vhost}/${name}`;
 
+const isFound = signal(false);
+
 /** Whether other pages link to those of Kafka. */
-export const isKafkaInUse = signal(false);
+export const isKafkaInUse = computed(() => session.value?.kafka_enabled || isFound.value);
 
 /** A node that is starting, or has an earlier version, gives no answer, and the links stay hidden. */
 export function findOutAboutKafka() {
   api.get<KafkaStatus>("warren/kafka").then(
     ({ enabled, has_data }) => {
-      isKafkaInUse.value = enabled || has_data;
+      isFound.value = enabled || has_data;
     },
     () => {},
   );

@@ -1,16 +1,22 @@
+import { useFetched } from "../api/hooks";
 import type { InVhost } from "../api/types";
-import { encoded, withQuery } from "../browser/location";
+import { currentView, encoded, withQuery } from "../browser/location";
 import { NodeLink, QueueLink, VhostLink } from "../components/links";
-import { Card, ObjectPage, Page, Tabs } from "../components/Page";
-import { Badge, Notice } from "../components/status";
-import { Fields, Figures } from "../components/values";
+import { ObjectPage, Page, Tabs } from "../components/Page";
+import { Badge, Empty, Notice } from "../components/status";
+import { Figures } from "../components/values";
+import { DialogButton } from "../forms/dialogs";
 import { type Column, clipped, numberColumn, optional, vhostColumn } from "../lists/columns";
 import { List } from "../lists/List";
 import { scoped, VhostFilter } from "../lists/VhostFilter";
+import { type Access, configurableVhosts } from "../session/access";
 import { counted, formatBytes } from "../text/format";
 import { figure, figureColumn, TopicLink, unknown } from "./cells";
 import { GroupList } from "./groups";
 import { type Topic, topicPath } from "./model";
+import { Records } from "./Records";
+import { AddTopicDialog, TopicActions } from "./TopicActions";
+import { TopicSettings } from "./TopicSettings";
 
 interface Partition {
   vhost: string;
@@ -53,19 +59,47 @@ const partitionColumns: Column<Partition>[] = [
 ];
 
 export function TopicsPage() {
+  const add = configurableVhosts().length > 0 && (
+    <DialogButton label="Add topic" kind="primary">
+      <AddTopicDialog />
+    </DialogButton>
+  );
   return (
-    <Page title="Kafka topics" actions={<VhostFilter />}>
+    <Page
+      title="Kafka topics"
+      actions={
+        <>
+          <VhostFilter />
+          {add}
+        </>
+      }
+    >
       <List
         noun="topics"
         path={scoped("warren/kafka/topics")}
         columns={topicColumns}
-        empty="Create a topic with a Kafka client. Every stream and super stream is a topic too."
+        empty="Add a topic, or create it with a Kafka client. Every stream and super stream is a topic too."
       />
     </Page>
   );
 }
 
-function TopicTabs({ topic }: { topic: Topic }) {
+const browseLink = ({ partition, stream }: Partition) =>
+  stream && (
+    <a class="button" href={withQuery(`#${currentView.value.path}`, { tab: "records", partition })}>
+      Browse
+    </a>
+  );
+
+const unreadable = (
+  <div class="card">
+    <Empty title="No read permission">
+      To see records, you need the permission to read the topic's streams.
+    </Empty>
+  </div>
+);
+
+function TopicTabs({ topic, access }: { topic: Topic; access: Access }) {
   const groups = withQuery(encoded`warren/kafka/groups/${topic.vhost}`, { topic: topic.name });
   return (
     <Tabs
@@ -78,25 +112,26 @@ function TopicTabs({ topic }: { topic: Topic }) {
             identity={["vhost", "partition"]}
             filterBy={["stream", "leader"]}
             empty="The topic has no partitions."
+            rowActions={access.read && browseLink}
           />
         ),
+        Records: access.read === false ? unreadable : <Records topic={topic} />,
         Groups: <GroupList path={groups} empty="No group has committed an offset in this topic." />,
-        Settings: (
-          <Card title="Settings">
-            <Fields table={topic.settings} />
-          </Card>
-        ),
+        Settings: <TopicSettings topic={topic} mayEdit={access.configure ?? false} />,
       }}
     />
   );
 }
 
 export function TopicPage(id: InVhost) {
+  // It is not live, because it checks every partition.
+  const access = useFetched<Access>(`${topicPath(id)}/access`).data ?? {};
   return (
     <ObjectPage<Topic>
       title={id.name}
       parent={["Kafka topics", "#/kafka-topics"]}
       path={topicPath(id)}
+      actions={(topic) => <TopicActions topic={topic} access={access} />}
       summary={({ cleanup_policy: policy }) => (
         <>
           <Badge>{`cleanup: ${policy}`}</Badge>
@@ -119,7 +154,7 @@ export function TopicPage(id: InVhost) {
               Size: figure(topic.bytes, formatBytes),
             }}
           />
-          <TopicTabs topic={topic} />
+          <TopicTabs topic={topic} access={access} />
         </>
       )}
     </ObjectPage>

@@ -7,7 +7,7 @@ import { Fields } from "../components/values";
 import { counted, formatBytes, formatTime } from "../text/format";
 import { indentJson } from "../text/indentJson";
 import { Name, printable, printableLines } from "../text/untrusted";
-import { deathsOf, type Message, maxPayloadBytes } from "./model";
+import { type Content, deathsOf, type Message, maxPayloadBytes } from "./model";
 import "./messages.css";
 
 interface Props {
@@ -15,16 +15,19 @@ interface Props {
   message: Message;
 }
 
-function Payload({ message }: { message: Message }) {
+export const previewOf = ({ payload }: Content) =>
+  printable(payload.slice(0, 200).replace(/\s+/g, " "));
+
+export function Payload({ label, content }: { label: string; content: Content }) {
   const [raw, setRaw] = useState(false);
-  const binary = message.payload_encoding === "base64";
-  const formatted = binary ? null : indentJson(message.payload);
+  const binary = content.payload_encoding === "base64";
+  const formatted = binary ? null : indentJson(content.payload);
   return (
     <div class="field">
       <div class="row">
-        <strong class="grow">Payload</strong>
+        <strong class="grow">{label}</strong>
         {binary && <Badge>base64</Badge>}
-        {message.payload_bytes > maxPayloadBytes && (
+        {content.payload_bytes > maxPayloadBytes && (
           <Badge tone="warning">{`first ${counted(maxPayloadBytes, "byte")}`}</Badge>
         )}
         {formatted && (
@@ -34,7 +37,7 @@ function Payload({ message }: { message: Message }) {
           </label>
         )}
       </div>
-      <pre>{printableLines(formatted && !raw ? formatted : message.payload)}</pre>
+      <pre>{printableLines(formatted && !raw ? formatted : content.payload)}</pre>
     </div>
   );
 }
@@ -94,7 +97,7 @@ export function MessageView({ vhost, message, expanded = false, note }: ViewProp
           </strong>
         )}
         <Name>{message.routing_key}</Name>
-        <code class="preview">{printable(message.payload.slice(0, 200).replace(/\s+/g, " "))}</code>
+        <code class="preview">{previewOf(message)}</code>
         {death && <Badge tone="warning">{`${death.reason} in ${death.queue}`}</Badge>}
         {note ?? <StateBadge {...message} />}
         {message.redelivered && <Badge>redelivered</Badge>}
@@ -102,7 +105,7 @@ export function MessageView({ vhost, message, expanded = false, note }: ViewProp
       </summary>
       {open && (
         <div class="columns">
-          <Payload message={message} />
+          <Payload label="Payload" content={message} />
           <Metadata vhost={vhost} message={message} />
         </div>
       )}

@@ -1,13 +1,18 @@
 import type { FieldTable } from "../api/types";
 
-export interface Message {
+/** The start of a body, or of a field of a Kafka record. */
+export interface Content {
+  payload: string;
+  payload_bytes: number;
+  payload_encoding: "string" | "base64";
+  truncated?: boolean;
+}
+
+export interface Message extends Content {
   exchange: string;
   routing_key: string;
   redelivered: boolean;
   properties: FieldTable & { headers?: FieldTable; message_id?: string; timestamp?: number };
-  payload: string;
-  payload_bytes: number;
-  payload_encoding: "string" | "base64";
   state?: "ready" | "unacknowledged" | "delayed";
   offset?: number;
   /** Of a delayed message, in milliseconds since 1970. */

@@ -10,7 +10,7 @@ import { Figures } from "../components/values";
 import { Table } from "../lists/Table";
 import type { Queue } from "../queues/model";
 import { pauseFields } from "../queues/pause";
-import { queueColumns } from "../queues/QueuesPage";
+import { queueColumns, queueIdentity, withFoldedTopics } from "../queues/QueuesPage";
 import { isMonitor } from "../session/access";
 import { formatCount } from "../text/format";
 import { Problems } from "./Problems";
@@ -52,12 +52,12 @@ function Totals({ totals }: { totals: Overview["object_totals"] }) {
 function LongestQueues() {
   const columns = queueColumns.filter((column) => !column.optional);
   const { data, error } = useLive<Paged<Queue>>(
-    withQuery("queues", {
+    withQuery(withFoldedTopics("queues"), {
       page: 1,
       page_size: 5,
       sort: "messages",
       sort_reverse: true,
-      columns: [...columns.map(({ field }) => field), ...pauseFields].join(),
+      columns: [...columns.map(({ field }) => field), "warren_partitions", ...pauseFields].join(),
     }),
   );
   return (
@@ -72,7 +72,7 @@ function LongestQueues() {
         </Empty>
       )}
       {data?.items[0] && (
-        <Table label="queues" columns={columns} rows={data.items} identity={["vhost", "name"]} />
+        <Table label="queues" columns={columns} rows={data.items} identity={queueIdentity} />
       )}
     </Card>
   );

@@ -1,6 +1,9 @@
+import { withQuery } from "../browser/location";
 import { QueueLink } from "../components/links";
 import { Page } from "../components/Page";
 import { DialogButton } from "../forms/dialogs";
+import { TopicLink } from "../kafka/cells";
+import { isKafkaInUse } from "../kafka/model";
 import {
   type Column,
   clipped,
@@ -15,7 +18,7 @@ import { List } from "../lists/List";
 import { scoped, VhostFilter } from "../lists/VhostFilter";
 import { configurableVhosts, isAdministrator } from "../session/access";
 import { lagColumn } from "../streams/lag";
-import { formatBytes, formatSeconds, formatUnixTime } from "../text/format";
+import { counted, formatBytes, formatSeconds, formatUnixTime } from "../text/format";
 import { AddQueueDialog, AddSuperStreamDialog } from "./AddQueueDialog";
 import { type Queue, queueFeatures } from "./model";
 import { pauseFields, queueStateColumn } from "./pause";
@@ -23,13 +26,28 @@ import { pauseFields, queueStateColumn } from "./pause";
 const nameColumn: Column<Queue> = {
   label: "Name",
   field: "name",
-  render: (queue) => <QueueLink {...queue} />,
+  render: (queue) =>
+    queue.warren_partitions ? (
+      <>
+        <TopicLink {...queue} />
+        <small>{counted(queue.warren_partitions, "partition")}</small>
+      </>
+    ) : (
+      <QueueLink {...queue} />
+    ),
 };
+
+const typeOf = (queue: Queue) => (queue.warren_partitions ? "topic" : queue.type);
+
+/** A topic and a queue may have the same name. */
+export const queueIdentity = ["vhost", "name", "warren_partitions"];
+export const withFoldedTopics = (path: string) =>
+  withQuery(path, { fold_topics: isKafkaInUse.value });
 
 export const queueColumns: Column<Queue>[] = [
   clipped(nameColumn),
   clipped(vhostColumn),
-  { label: "Type", field: "type" },
+  { label: "Type", field: "type", render: typeOf, exported: typeOf },
   optional(featuresColumn(queueFeatures)),
   optional(fieldsColumn("Arguments", "arguments")),
   optional({ label: "Policy", field: "policy" }),
@@ -86,7 +104,8 @@ export function QueuesPage() {
     >
       <List
         noun="queues"
-        path={scoped("queues")}
+        path={withFoldedTopics(scoped("queues"))}
+        identity={queueIdentity}
         columns={queueColumns}
         extraFields={["arguments", "auto_delete", "exclusive", ...pauseFields]}
         empty="A queue holds messages for consumers. Add one, or declare it from a client."

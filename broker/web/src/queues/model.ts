@@ -17,6 +17,8 @@ export interface Queue extends InVhost, Lengths {
   members?: string[];
   online?: string[];
   warren_group?: number;
+  /** Set if the row stands for a Kafka topic. */
+  warren_partitions?: number;
   warren_paused?: boolean;
   warren_paused_by?: string;
   /** ISO 8601 */

@@ -9,6 +9,7 @@ interface Session {
   tags: string[];
   node: string;
   cluster_name: string;
+  kafka_enabled?: boolean;
   /** A pattern is null if a token or an external back end decides. */
   permissions: ({ vhost: string } & Record<"configure" | "write" | "read", string | null>)[];
 }

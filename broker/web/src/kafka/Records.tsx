@@ -1,0 +1,184 @@
+// A topic's records: seeking, searching and following.
+
+import { useState } from "preact/hooks";
+import { changeQuery, queryValue } from "../browser/location";
+import { Button } from "../components/Button";
+import { Empty, Notice } from "../components/status";
+import { type FormValues, withValues } from "../forms/FormValues";
+import { SelectField, TextField } from "../forms/fields";
+import { counted, formatCount } from "../text/format";
+import type { Topic } from "./model";
+import { RecordView, recordHeadings } from "./RecordView";
+import { type Failure, maxFollowed, recordReloads, useArrivals, useRecords } from "./useRecords";
+import "./records.css";
+
+const conditions = { text: "Text", key: "Key", header: "Header", header_value: "Header value" };
+const starts = {
+  "": "Newest first",
+  oldest: "Oldest first",
+  offset: "From an offset",
+  time: "From a time",
+};
+
+function queryInUrl() {
+  const number = (name: string) => (queryValue(name) ? Number(queryValue(name)) : null);
+  return {
+    order: queryValue("start") ? "oldest" : "newest",
+    partition: number("partition"),
+    offset: number("offset"),
+    timestamp: number("timestamp"),
+    ...Object.fromEntries(Object.keys(conditions).map((name) => [name, queryValue(name) || null])),
+  };
+}
+
+/** For an input of local time. The URL has a timestamp, which means the same in every time zone. */
+function localTime(ms: number) {
+  return new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toJSON()?.slice(0, 19);
+}
+
+function showRecords(form: FormValues) {
+  const names = ["start", "partition", "offset", ...Object.keys(conditions)];
+  changeQuery({
+    ...Object.fromEntries(names.map((name) => [name, form.text(name)])),
+    timestamp: Math.max(Date.parse(form.text("time")), 0),
+    follow: !form.text("start") && queryValue("follow"),
+  });
+  recordReloads.value++;
+}
+
+function QueryForm({ topic }: { topic: Topic }) {
+  const [start, setStart] = useState(queryValue("start"));
+  const [time] = useState(localTime(Number(queryValue("timestamp") || Date.now() - 3_600_000)));
+  const input = (name: string) => ({ name, defaultValue: queryValue(name) });
+  return (
+    <form class="search-form record-query" onSubmit={withValues(showRecords)}>
+      <SelectField label="Show" name="start" options={starts} initial={start} onChange={setStart} />
+      {start === "offset" && (
+        <TextField label="Offset" type="number" min={0} required {...input("offset")} />
+      )}
+      {start === "time" && (
+        <TextField
+          label="Local time"
+          name="time"
+          type="datetime-local"
+          step={1}
+          required
+          defaultValue={time}
+        />
+      )}
+      <TextField
+        label="Partition"
+        type="number"
+        min={0}
+        max={topic.partitions - 1}
+        placeholder="All"
+        {...input("partition")}
+      />
+      {Object.entries(conditions).map(([name, label]) => (
+        <TextField key={name} label={label} {...input(name)} />
+      ))}
+      <Button submit kind="primary">
+        Search
+      </Button>
+    </form>
+  );
+}
+
+function Failures({ failures }: { failures: Failure[] }) {
+  const maxNamed = 10;
+  const lines = [...new Set(failures.map(({ reason }) => reason))].map((reason) => {
+    const all = [
+      ...new Set(failures.filter((one) => one.reason === reason).map((one) => one.partition)),
+    ];
+    const more = all.length > maxNamed ? ` and ${formatCount(all.length - maxNamed)} more` : "";
+    const noun = all.length === 1 ? "partition" : "partitions";
+    return `Could not read ${noun} ${all.slice(0, maxNamed).join(", ")}${more}: ${reason}.`;
+  });
+  return lines.length > 0 ? <Notice tone="warning">{lines.join("\n")}</Notice> : null;
+}
+
+const isSearch = () => Object.keys(conditions).some(queryValue);
+
+function progressText({ running, cursor, searched, remaining }: ReturnType<typeof useRecords>) {
+  if (!isSearch() || cursor === undefined) return running && "Reading…";
+  if (cursor === null) return `Searched ${counted(searched, "offset")}`;
+  const total = counted(searched + remaining, "offset");
+  return `${running ? "Searching" : "Paused"}: ${formatCount(searched)} of ${total}`;
+}
+
+function NoRecords({ topic }: { topic: Topic }) {
+  if (isSearch())
+    return (
+      <Empty title="No matching records">
+        Text is found within keys, values and headers. The other conditions must match exactly, and
+        case matters.
+      </Empty>
+    );
+  return (
+    <Empty title="No records">
+      {topic.records === 0 ? "The topic is empty." : "Try another start or partition."} Follow the
+      topic to see new ones.
+    </Empty>
+  );
+}
+
+function Results({ topic, query }: { topic: Topic; query: object }) {
+  const follows = queryValue("follow") !== "" && !queryValue("start");
+  const reading = useRecords(topic, query);
+  const arrivals = useArrivals(topic, query, follows && reading.ends);
+  const { running, searched, remaining, cursor, toggle } = reading;
+  // The older records would follow a gap.
+  const isFull = arrivals.records.length === maxFollowed;
+  const records = isFull ? arrivals.records : [...arrivals.records, ...reading.records];
+  const error = reading.error ?? arrivals.error;
+  const status = [
+    follows && "Following",
+    progressText(reading),
+    `${isFull ? "The newest " : ""}${counted(records.length, "record")}`,
+    arrivals.remaining > 0 && `${formatCount(arrivals.remaining)} skipped to keep up`,
+  ];
+  const follow = () =>
+    changeQuery({ follow: !follows, start: null, offset: null, timestamp: null });
+  return (
+    <>
+      <div class="toolbar search-progress">
+        {isSearch() && cursor !== null && (
+          <progress aria-label="Search progress" value={searched} max={searched + remaining || 1} />
+        )}
+        <span class="grow" role="status">
+          {status.filter(Boolean).join(" · ")}
+        </span>
+        {running && <Button onClick={toggle}>Stop</Button>}
+        <Button onClick={() => recordReloads.value++}>Refresh</Button>
+        <Button onClick={follow}>{follows ? "Stop following" : "Follow"}</Button>
+      </div>
+      {error && <Notice tone="critical">{error.message}</Notice>}
+      <Failures failures={[...reading.failed_partitions, ...arrivals.failed_partitions]} />
+      {records.length > 0 ? recordHeadings : cursor === null && <NoRecords topic={topic} />}
+      <ul class="messages">
+        {records.map((record) => (
+          <li key={`${record.partition} ${record.offset}`}>
+            <RecordView topic={topic} record={record} />
+          </li>
+        ))}
+      </ul>
+      {cursor !== null && !isFull && (!running || records.length > 0) && (
+        <footer class="toolbar">
+          <Button disabled={running} onClick={toggle}>
+            {isSearch() ? "Continue" : "Show more"}
+          </Button>
+        </footer>
+      )}
+    </>
+  );
+}
+
+export function Records({ topic }: { topic: Topic }) {
+  const query = queryInUrl();
+  return (
+    <div class="card records" key={JSON.stringify([topic.id, query])}>
+      <QueryForm topic={topic} />
+      <Results key={recordReloads.value} topic={topic} query={query} />
+    </div>
+  );
+}
