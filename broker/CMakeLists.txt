@@ -50,7 +50,7 @@ warren_library(history DIR ${b}/history DEPS metrics)
 warren_library(inspect DIR ${b}/inspect EXCLUDE /inspect/node/ DEPS catalog json metrics)
 warren_library(raft_group DIR ${b}/raft_group DEPS raft storage queue session)
 warren_library(queue_group DIR ${b}/queue_group
-  DEPS raft_group catalog selector amqp10_codec proto OpenSSL::Crypto PkgConfig::LZ4)
+  DEPS raft_group catalog selector amqp10_codec records proto OpenSSL::Crypto PkgConfig::LZ4)
 warren_library(catalog_group DIR ${b}/catalog_group DEPS raft_group catalog proto)
 warren_library(peers DIR ${b}/peers
   DEPS raft storage queue session runtime tls proto absl::synchronization OpenSSL::Crypto)

@@ -1,5 +1,6 @@
 #include "broker/records/cleaning.h"
 
+#include "broker/records/entries.h"
 #include "broker/records/kafka/batch_writer.h"
 #include "broker/records/kafka/view_to_record.h"
 #include "broker/records/record_decoder.h"
@@ -27,6 +28,14 @@ Result<void> for_each_keyed(const log::BatchHeader& header, const RowView& row, 
                                                                .value = entry.bytes});
       },
       [&](const kafka::Record& record) { visit(keyed(record), record); });
+}
+
+std::uint64_t unpacked_size_of(const log::BatchHeader& header, std::string_view body) {
+  std::uint64_t bytes = header.unpacked_bytes;
+  if (header.format != NativeFormat::stream_entries || !header.is_compressed) return bytes;
+  while (const std::optional<Entry> entry = take_entry(body))
+    bytes += entry->unpacked_bytes;
+  return bytes;
 }
 
 // Builds a batch with the last `offsets` offsets of a stored one, and some of its records.
@@ -85,6 +94,18 @@ Result<void> for_each_key(const RowView& row,
   if (!header) return std::unexpected(header.error());
   return for_each_keyed(*header, row,
                         [&](const KeyedRecord& key, const kafka::Record&) { visit(key); });
+}
+
+bool has_only_tombstones(RowView row) {
+  constexpr std::uint64_t max_inspected_bytes = 1u << 20;
+  if (const auto header = log::BatchHeader::decode(row.native)) {
+    if (unpacked_size_of(*header, row.body) > max_inspected_bytes) return false;
+    row.records = header->records;
+  }
+  bool has_others = false;
+  const Result<void> read = for_each_key(
+      row, [&](const KeyedRecord& record) { has_others |= !record.key || !record.is_tombstone; });
+  return read && !has_others;
 }
 
 Result<CleanedBatch> clean_batch(const RowView& row,

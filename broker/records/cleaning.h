@@ -26,6 +26,10 @@ struct KeyedRecord {
 // may come after some visits.
 Result<void> for_each_key(const RowView& row, const std::function<void(const KeyedRecord&)>& visit);
 
+// True if every record deletes a key. It is false for a batch that unpacks to more than 1 MiB, so
+// it may run on a reactor. The row's `records` is ignored.
+bool has_only_tombstones(RowView row);
+
 struct CleanedBatch {
   // Both are empty if no record was removed. The batch has the row's offsets, and so keeps its
   // `records`. It also keeps its highest timestamp in the native slice, its producer and its codec.

@@ -94,8 +94,11 @@ std::optional<std::uint64_t> topic_limit(std::int64_t value) {
   return value < 0 ? std::nullopt : std::optional(static_cast<std::uint64_t>(value));
 }
 
-// A topic's settings win over arguments and policies, but an operator's policy still limits its
-// size.
+std::optional<std::uint64_t> operator_size_limit(const PolicyInfo* of_operator) {
+  return of_operator == nullptr ? std::nullopt : limit(of_operator->definition, "max-length-bytes");
+}
+
+// A topic's settings win over arguments and policies. An operator's policy still limits its size.
 void follow_topic(queue::Retention& stream, const TopicConfig& config,
                   const PolicyInfo* of_operator) {
   const TopicSettings& topic = config.parsed;
@@ -104,9 +107,8 @@ void follow_topic(queue::Retention& stream, const TopicConfig& config,
   if (topic.retention_ms) stream.max_age_ms = topic_limit(*topic.retention_ms);
   if (topic.retention_bytes) stream.max_octets = topic_limit(*topic.retention_bytes);
   if (!topic.deletes) stream.max_age_ms = stream.max_octets = std::nullopt;
-  if (of_operator != nullptr)
-    if (const auto most = limit(of_operator->definition, "max-length-bytes"))
-      stream.max_octets = std::min(*most, stream.max_octets.value_or(*most));
+  if (const auto most = operator_size_limit(of_operator))
+    stream.max_octets = std::min(*most, stream.max_octets.value_or(*most));
   stream.altered_at = config.altered_at;
   if (!stream.compaction_key.empty()) return;
   stream.may_become_empty = default_ms || topic.retention_ms || topic.retention_bytes;
@@ -124,6 +126,17 @@ bool is_single_active(const Arguments& arguments) {
   return text_setting(arguments, "x-single-active-consumer") == "true";
 }
 
+bool keeps_every_key(const QueueInfo& info) {
+  return info.topic && info.topic->parsed.compacts && !info.topic->parsed.deletes &&
+         text_setting(info.arguments, "x-compaction-key").value_or("").empty();
+}
+
+std::optional<std::uint64_t> compacted_topic_limit(const QueueInfo& info,
+                                                   const PolicyBook& policies) {
+  if (!keeps_every_key(info)) return std::nullopt;
+  return operator_size_limit(policies.matching(info).of_operator);
+}
+
 queue::Settings queue_settings(const QueueInfo& info, const PolicyBook& policies) {
   const Arguments arguments =
       policies.all().empty() ? info.arguments : effective_arguments(info, policies);
@@ -136,7 +149,8 @@ queue::Settings queue_settings(const QueueInfo& info, const PolicyBook& policies
   if (is_stream(arguments)) {
     settings.stream = retention(info, arguments);
     if (info.topic)
-      follow_topic(*settings.stream, *info.topic, policies.matching(info).of_operator);
+      follow_topic(*settings.stream, *info.topic,
+                   keeps_every_key(info) ? nullptr : policies.matching(info).of_operator);
     return settings;
   }
   settings.overflow = overflow_setting(arguments);

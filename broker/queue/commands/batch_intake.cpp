@@ -41,6 +41,7 @@ Outcome BatchIntake::enqueue(const Enqueue& command, Effects& effects) {
   if (command.queues.empty()) return store_nothing({OutcomeCode::queue_gone, 0});
   const std::optional<log::BatchHeader> header = log::BatchHeader::decode(command.batch);
   if (!header || !is_plain_batch(command)) return refuse(BatchRefusal::malformed);
+  // A compacted topic is at its size limit. The value is a released one, so it cannot say that.
   if (!command.full.empty()) return refuse(BatchRefusal::not_a_log);
   QueueRecord* record = queues_.find(command.queues.front());
   if (record == nullptr || record->sealed) return store_nothing({OutcomeCode::queue_gone, 0});

@@ -68,7 +68,9 @@ Stamp first_dirty_arrival(const QueueRecord& record) {
   return arrived;
 }
 
-bool is_dirty_enough(const QueueRecord& record, const log::CleaningPlan& plan,
+// `room` is what the stream may still grow by. A pass begins when the dirty records have taken half
+// of the room that the last one left, so that producers are seldom refused.
+bool is_dirty_enough(const QueueRecord& record, const log::CleaningPlan& plan, std::uint64_t room,
                      CleaningSchedule& schedule) {
   const Retention& settings = *record.settings->stream;
   if (settings.max_compaction_lag_ms) {
@@ -83,7 +85,8 @@ bool is_dirty_enough(const QueueRecord& record, const log::CleaningPlan& plan,
              saturating_after(dirty.oldest_young, plan.now.value - plan.arrived_by.value));
   const std::uint64_t all = record.messages.octets() + record.messages.property_bytes();
   const std::uint64_t old_enough = all - std::min(all, dirty.young);
-  return dirty.ready > 0 && dirty.ready * 1000 >= old_enough * settings.dirty_permille;
+  return dirty.ready > 0 &&
+         (dirty.ready >= room || dirty.ready * 1000 >= old_enough * settings.dirty_permille);
 }
 
 // The tombstones of the last row stay until another row follows, so that it keeps a record.
@@ -105,12 +108,16 @@ log::OffsetRange expired_tombstones(const QueueRecord& record, Ordinal last_row,
 }  // namespace
 
 CleaningSchedule schedule_cleaning(const QueueRecord& record, const CleanerTimes& times, Stamp now,
-                                   std::optional<std::uint64_t>) {
+                                   std::optional<std::uint64_t> max_bytes) {
   CleaningSchedule schedule;
   const auto last = last_row(record);
   if (!last) return schedule;
   const log::CleaningState& state = *record.cleaning;
-  const std::uint64_t min_lag_ms = min_lag_of(*record.settings->stream, times);
+  const Retention& settings = *record.settings->stream;
+  const std::uint64_t limit = max_bytes.value_or(UINT64_MAX);
+  const std::uint64_t room = limit - std::min(limit, record.messages.octets());
+  const std::uint64_t min_lag_ms =
+      room == 0 ? settings.min_compaction_lag_ms : min_lag_of(settings, times);
   log::CleaningPlan plan{.stream = record.id,
                          .now = now,
                          .stream_end = last->end(),
@@ -119,7 +126,7 @@ CleaningSchedule schedule_cleaning(const QueueRecord& record, const CleanerTimes
                          .expired = expired_tombstones(record, last->offset, now, schedule)};
   if (state.goal > state.cleaned_to)
     plan.dirty.end = state.goal;
-  else if (last->end() > state.cleaned_to && is_dirty_enough(record, plan, schedule))
+  else if (last->end() > state.cleaned_to && is_dirty_enough(record, plan, room, schedule))
     plan.dirty.end = last->end();
   if (!plan.dirty.empty() || !plan.expired.empty()) schedule.plan = plan;
   return schedule;

@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "broker/catalog/policy/queue_settings.h"
+
 namespace warren::queue_group {
 
 namespace {
@@ -29,7 +31,7 @@ const queue::QueueRecord* CleaningWatch::find(QueueId stream) const {
 }
 
 void CleaningWatch::check_by(QueueId stream, BootTime time) {
-  BootTime& planned = streams_.try_emplace(stream, never).first->second;
+  BootTime& planned = streams_[stream].next_check;
   if (planned <= time) return;
   checks_.erase({planned, stream});
   checks_.emplace(time, stream);
@@ -48,23 +50,31 @@ void CleaningWatch::on_queues_changed(const queue::Effects& effects, BootTime no
       if (streams_.contains(queue)) check_by(queue, soon);
 }
 
-void CleaningWatch::turn(const catalog::Snapshot&, BootTime now) {
+void CleaningWatch::turn(const catalog::Snapshot& catalog, BootTime now) {
+  if (const CatalogIndex changed = catalog.policies()->changed();
+      std::exchange(policies_at_, changed) != changed)
+    for (const auto& [stream, watched] : streams_)
+      check_by(stream, now + group_.config.cleaner.interval);
   for (std::size_t left = cleaning_checks_per_turn; left > 0 && next_deadline() <= now; --left) {
     const QueueId stream = checks_.extract(checks_.begin()).value().second;
-    streams_[stream] = never;
-    check(stream, now);
+    streams_[stream] = {};
+    check(stream, catalog, now);
   }
 }
 
-void CleaningWatch::check(QueueId stream, BootTime now) {
+void CleaningWatch::check(QueueId stream, const catalog::Snapshot& catalog, BootTime now) {
   const queue::QueueRecord* record = find(stream);
   if (record == nullptr) {
     streams_.erase(stream);
     return;
   }
+  std::optional<std::uint64_t>& max_bytes = streams_[stream].max_bytes;
+  if (const catalog::QueueInfo* info = catalog.queue(stream))
+    max_bytes = catalog::compacted_topic_limit(*info, *catalog.policies());
   const Stamp stamp = clock_.stamp(now);
   const BootTime soon = now + group_.config.cleaner.interval;
-  const auto [plan, next_check] = schedule_cleaning(*record, group_.config.cleaner, stamp);
+  const auto [plan, next_check] =
+      schedule_cleaning(*record, group_.config.cleaner, stamp, max_bytes);
   if (plan) {
     check_by(stream, soon);
     group_.tell(PartWorkDue{queue::cleaner_part_id, stream});
@@ -82,7 +92,9 @@ bool CleaningWatch::take_query(SessionId sender, const PartQuery& query, const P
                                BootTime now) {
   const queue::QueueRecord* record = find(QueueId(ByteReader(query.payload.view()).varint()));
   if (record == nullptr || sender.node != group_.config.self) return false;
-  auto plan = schedule_cleaning(*record, group_.config.cleaner, clock_.stamp(now)).plan;
+  auto plan = schedule_cleaning(*record, group_.config.cleaner, clock_.stamp(now),
+                                streams_[record->id].max_bytes)
+                  .plan;
   if (!plan) return false;
   plan->term = group_.machine().term();
   answer(Bytes(plan->encode()));

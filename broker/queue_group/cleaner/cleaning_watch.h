@@ -4,7 +4,9 @@
 // argument.
 #pragma once
 
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -28,15 +30,21 @@ class CleaningWatch final : public PartLeader {
                   BootTime now) override;
 
  private:
+  struct Watched {
+    BootTime next_check = never;
+    std::optional<std::uint64_t> max_bytes;  // as of the last check
+  };
+
   // Null unless it belongs to a compacted topic.
   const queue::QueueRecord* find(QueueId stream) const;
   void check_by(QueueId stream, BootTime time);
-  void check(QueueId stream, BootTime now);
+  void check(QueueId stream, const catalog::Snapshot& catalog, BootTime now);
 
   const LedGroup& group_;
   const queue::StampClock clock_;
-  std::map<QueueId, BootTime> streams_;  // all compacted ones, with their next check or `never`
+  std::map<QueueId, Watched> streams_;  // all compacted ones
   std::set<std::pair<BootTime, QueueId>> checks_;
+  CatalogIndex policies_at_;
 };
 
 }  // namespace warren::queue_group

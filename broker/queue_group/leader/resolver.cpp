@@ -2,6 +2,10 @@
 
 #include <variant>
 
+#include "broker/catalog/policy/queue_settings.h"
+#include "broker/log/batch_header.h"
+#include "broker/records/cleaning.h"
+
 namespace warren::queue_group {
 
 Verdicts Resolver::resolve(SessionId session, const DecodedBatch& batch, QueueEntry& entry) {
@@ -59,6 +63,8 @@ bool Resolver::is_full(QueueId queue, const queue::Publish& publish, QueueEntry&
   // A node that has missed a queue's move gets a nack, and not the confirm of a deleted queue.
   if (settings == nullptr) return reconciler_.is_elsewhere(queue);
   if (publish.preparation.decides()) return false;
+  if (settings->stream && settings->stream->cleans_keys)
+    return is_compacted_topic_full(queue, publish);
   if (settings->limits_length() && settings->overflow != queue::Overflow::drop_head) {
     const std::uint64_t size = publish.content.body.size() + publish.upload_octets;
     const queue::QueueRecord* record = machine_.find(queue);
@@ -73,6 +79,34 @@ bool Resolver::is_full(QueueId queue, const queue::Publish& publish, QueueEntry&
   if (publish.delay_ms == 0 && !publish.preparation && !settings->stream)
     ++enqueued_[{queue, queue::level_for(publish.priority, *settings)}];
   return false;
+}
+
+// The last publish may exceed the limit, so a stream that refuses producers is also full for the
+// cleaner. The cleaner's own batches count as restored.
+bool Resolver::is_compacted_topic_full(QueueId stream, const queue::Publish& publish) {
+  const std::optional<std::uint64_t> limit = compacted_limit(stream);
+  if (!limit || publish.restored) return false;
+  const queue::Content& content = publish.content;
+  const queue::QueueRecord* record = machine_.find(stream);
+  const std::uint64_t stored = record == nullptr ? 0 : record->messages.octets();
+  if (stored + in_flight_.coming(stream).octets < *limit) {
+    in_flight_.add(stream, content.body.size() + publish.upload_octets);
+    return false;
+  }
+  if (const auto batch = log::BatchHeader::decode(content.native);
+      batch && machine_.sequenced_producers().has_stored(stream, *batch))
+    return false;
+  return publish.upload_octets > 0 ||
+         !records::has_only_tombstones({content.properties, content.native, content.body});
+}
+
+std::optional<std::uint64_t> Resolver::compacted_limit(QueueId stream) {
+  const catalog::Snapshot& catalog = reconciler_.snapshot();
+  if (std::exchange(limits_at_, catalog.index()) != catalog.index()) compacted_limits_.clear();
+  const auto [known, is_new] = compacted_limits_.try_emplace(stream);
+  if (const catalog::QueueInfo* info = is_new ? catalog.queue(stream) : nullptr)
+    known->second = catalog::compacted_topic_limit(*info, *catalog.policies());
+  return known->second;
 }
 
 void Resolver::plan_marks(QueueEntry& entry) {

@@ -279,6 +279,10 @@ Error FrameWriter::error_of(const queue::Outcome& outcome) const {
                         "may or may not be stored; check that a quorum of its replicas is running",
                         name_, vhost)};
   const auto refusal = static_cast<log::BatchRefusal>(outcome.value);
+  if (refusal == log::BatchRefusal::not_a_log && !converts_)
+    return {ReplyCode::content_too_large,
+            fmt::format("stream '{}' in vhost '{}' refused the messages: {}", name_, vhost,
+                        catalog::compacted_limit_reason)};
   const bool may_retry =
       refusal == log::BatchRefusal::incomplete || refusal == log::BatchRefusal::gap;
   return {may_retry ? ReplyCode::internal_error : ReplyCode::precondition_failed,

@@ -211,6 +211,8 @@ json::object previewed_queue_json(const PolicyChange& change, const PreviewedQue
   json::object row = affected_json(change, one.affected);
   row["type"] = catalog::queue_type_of(info.arguments);
   row["limits"] = effective_limits_json(catalog::queue_settings(info, change.policies_after()));
+  if (const auto limit = catalog::compacted_topic_limit(info, change.policies_after()))
+    row["limits"] = json::object{{"max-length-bytes", *limit}, {"overflow", "reject-publish"}};
   row["accuracy"] = "unknown";
   for (const char* name :
        {"messages", "dropped", "dead_lettered", "dropped_on_publish", "expires_in_ms"})

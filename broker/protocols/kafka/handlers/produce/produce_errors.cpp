@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "broker/catalog/policy/queue_settings.h"
 #include "broker/log/sequenced_producers.h"
 
 namespace warren::kafka {
@@ -46,10 +47,14 @@ ProduceError produce_error_of(log::BatchRefusal refusal) {
 
 }  // namespace
 
-ProduceError produce_error_of(const queue::Outcome& outcome) {
+ProduceError produce_error_of(const queue::Outcome& outcome, const catalog::QueueInfo* stream) {
   if (outcome.code == queue::OutcomeCode::queue_gone) return unknown_partition_error();
   if (outcome.code != queue::OutcomeCode::rejected) return uncommitted_error();
-  return produce_error_of(static_cast<log::BatchRefusal>(outcome.value));
+  const auto refusal = static_cast<log::BatchRefusal>(outcome.value);
+  if (refusal == log::BatchRefusal::not_a_log && stream != nullptr &&
+      catalog::keeps_every_key(*stream))
+    return {ErrorCode::policy_violation, std::string(catalog::compacted_limit_reason)};
+  return produce_error_of(refusal);
 }
 
 ProduceError unknown_partition_error() {

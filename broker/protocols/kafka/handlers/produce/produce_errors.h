@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/catalog/definitions.h"
 #include "broker/protocols/kafka/codec/error_code.h"
 #include "broker/queue/client_command.h"
 #include "broker/records/kafka/validation.h"
@@ -18,7 +19,8 @@ struct ProduceError {
 };
 
 // REQUIRES: the outcome is neither `ok` nor `repeated`.
-ProduceError produce_error_of(const queue::Outcome& outcome);
+// `stream` is null if it has been deleted.
+ProduceError produce_error_of(const queue::Outcome& outcome, const catalog::QueueInfo* stream);
 
 ProduceError unknown_partition_error();
 ProduceError transactions_error();

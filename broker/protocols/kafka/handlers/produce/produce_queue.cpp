@@ -196,7 +196,8 @@ void ProduceQueue::on_decided(std::uint64_t number, const queue::Outcome& outcom
   } else {
     const queue::Outcome unknown{queue::OutcomeCode::rejected,
                                  std::to_underlying(log::BatchRefusal::unknown_producer)};
-    fail(request_of(number), *write, produce_error_of(outcome), outcome == unknown);
+    const catalog::QueueInfo* stream = client_.context().catalog().queue(write->target.stream);
+    fail(request_of(number), *write, produce_error_of(outcome, stream), outcome == unknown);
   }
   drop_answered();
 }
