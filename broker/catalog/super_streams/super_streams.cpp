@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/topics/guarded_topics.h"
 
 namespace warren::catalog {
 
@@ -23,6 +24,7 @@ DeclareQueue partition_declare(const DeclareSuperStream& command,
 
 std::vector<const QueueInfo*> partitions_of(const Snapshot& catalog, std::string_view vhost,
                                             std::string_view exchange) {
+  if (const auto topic = guarded_topic(catalog, vhost, exchange)) return topic->streams();
   std::vector<std::pair<std::int64_t, const QueueInfo*>> found;
   catalog.visit_bindings([&](const BindingInfo& binding) {
     if (binding.source != exchange || binding.vhost != vhost ||

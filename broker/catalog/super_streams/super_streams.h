@@ -20,7 +20,7 @@ DeclareQueue partition_declare(const DeclareSuperStream& command,
                                const SuperStreamPartition& partition);
 
 // The streams that are bound to the exchange, once for each binding. Those without an order come
-// last. It visits all bindings of the catalog.
+// last. It visits all bindings of the catalog. For a guarded topic, it returns the partitions.
 std::vector<const QueueInfo*> partitions_of(const Snapshot& catalog, std::string_view vhost,
                                             std::string_view exchange);
 

@@ -5,6 +5,7 @@
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/super_streams/super_streams.h"
+#include "broker/catalog/topics/guarded_topics.h"
 #include "broker/catalog/topics/topic_directory.h"
 #include "broker/catalog/topics/topic_editor.h"
 #include "broker/catalog/topics/topic_room.h"
@@ -15,11 +16,15 @@ Result<void> Catalog::run(const CreateTopic& command, Applied& applied) {
   const Snapshot before(tables_);
   if (find_topic(before, command.vhost, command.name)) return {};
   if (auto room = check_room(before, command, queue_count_in(command.vhost)); !room) return room;
+  Arguments arguments;
+  if (tables_.level >= guarded_topics_level)
+    arguments.push_back({std::string(guarded_topic_argument), "bool", "true"});
+  arguments.push_back({std::string(super_stream_argument), "bool", "true"});
   put_exchange({.vhost = command.vhost,
                 .name = command.name,
                 .type = "direct",
                 .durable = true,
-                .arguments = {{std::string(super_stream_argument), "bool", "true"}}});
+                .arguments = std::move(arguments)});
   TopicRecord topic =
       TopicEditor(tables_, applied.effects.arguments_changed)
           .new_super_stream(command.vhost, command.name, QueueId(tables_.index.value));

@@ -14,6 +14,7 @@
 #include "broker/config/host_name.h"
 #include "broker/config/tls_listeners.h"
 #include "broker/config/values.h"
+#include "broker/node/alarms/topic_overlaps.h"
 #include "broker/tls/algorithms.h"
 
 namespace warren {
@@ -199,6 +200,7 @@ inspect::SecurityReport check_security(const SecurityFacts& facts) {
   Findings findings;
   check_cluster_port(facts, findings);
   if (facts.catalog) check_user_passwords(facts, findings);
+  if (facts.catalog) check_topic_overlaps(*facts.catalog, findings);
   check_client_listeners(facts, findings);
   check_certificate_strength(facts, findings);
   check_cipher_suites(facts.settings, findings);

@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <charconv>
 #include <utility>
 
 #include "broker/base/utf8.h"
 #include "broker/catalog/super_streams/super_streams.h"
+#include "broker/catalog/topics/guarded_topics.h"
 #include "broker/protocols/stream_protocol/stream_lookup.h"
 #include "broker/runtime/log.h"
 #include "broker/service/audit/audit_log.h"
@@ -137,9 +137,8 @@ Result<void> StreamAdmin::run(const CreateSuperStream& command) {
 Result<void> StreamAdmin::run(const DeleteSuperStream& command) {
   const catalog::Snapshot& catalog = context_.client.context().catalog();
   const std::string& vhost = context_.client.login().vhost();
-  std::vector<const catalog::QueueInfo*> streams = partitions_of(catalog, vhost, command.name);
-  std::ranges::sort(streams, {}, &catalog::QueueInfo::id);
-  streams.erase(std::unique(streams.begin(), streams.end()), streams.end());
+  const auto streams = deleted_with_super_stream(catalog, vhost, command.name,
+                                                 partitions_of(catalog, vhost, command.name));
   std::vector<std::string> names;
   for (const catalog::QueueInfo* stream : streams)
     names.push_back(stream->name);

@@ -7,6 +7,8 @@
 
 #include "broker/catalog/account_ids.h"
 #include "broker/catalog/names.h"
+#include "broker/catalog/topics/guarded_topics.h"
+#include "broker/service/access/partition_grants.h"
 
 namespace warren::service {
 
@@ -14,6 +16,10 @@ namespace {
 constexpr std::size_t answer_limit = 12;
 constexpr std::size_t topic_limit = 64;
 constexpr std::array<const char*, 3> access_words{"configure", "write", "read"};
+
+// An external authorizer's grants for all partitions are looked up again after the first time. A
+// check that is incomplete, because it waits or was refused, starts again after the second.
+constexpr Milliseconds partition_grants_lifetime{1000}, partition_progress_lifetime{30'000};
 
 // Empty patterns find the empty name only, as in RabbitMQ.
 Pattern compile(const std::string& text) {
@@ -48,6 +54,7 @@ void Permissions::refresh(const catalog::Snapshot& catalog) {
   patterns_.emplace().texts = std::move(texts);
   std::ranges::transform(patterns_->texts, patterns_->compiled.begin(), compile);
   answers_.clear();
+  partitions_.reset();
   next_answer_ = 0;
 }
 
@@ -90,10 +97,47 @@ std::string Permissions::refusal(Resource resource, std::string_view name) const
 Result<void> Permissions::check(const catalog::Snapshot& catalog, Access access, Resource resource,
                                 std::string_view name) {
   if (resource == Resource::exchange && name.empty()) name = "amq.default";
-  if (allowed(catalog, access, resource, name)) return {};
+  if (allowed(catalog, access, resource, name))
+    return resource == Resource::exchange ? check_partitions(catalog, access, name)
+                                          : Result<void>();
   return fail(ReplyCode::access_refused,
               fmt::format("{} {}", access_words[static_cast<std::size_t>(access)],
                           refusal(resource, name)));
+}
+
+// REQUIRES: the exchange itself has just been allowed.
+Result<void> Permissions::check_partitions(const catalog::Snapshot& catalog, Access access,
+                                           std::string_view exchange) {
+  if (!external_ && patterns_->compiled[static_cast<std::size_t>(access)].finds_all()) return {};
+  const catalog::TopicTable& table = catalog.topics();
+  const auto* record =
+      table.by_name.empty() ? nullptr : table.by_name.find({vhost_, exchange, true});
+  if (record == nullptr) return {};
+  if (!partitions_) partitions_ = std::make_shared<PartitionGrants>();
+  PartitionGrants::Progress& progress = partitions_->of(table, *record, access);
+  const std::uint32_t count = record->partition_count;
+  if (external_) {
+    const Milliseconds lifetime =
+        progress.granted == count ? partition_grants_lifetime : partition_progress_lifetime;
+    if (progress.generation != external_->generation() ||
+        external_->now() >= progress.granted_at + lifetime)
+      progress = {0, external_->now(), external_->generation()};
+  }
+  if (progress.granted == count) return {};
+  const std::optional<catalog::Topic> topic = catalog::guarded_topic(catalog, vhost_, exchange);
+  for (; topic && progress.granted < count; ++progress.granted) {
+    const catalog::QueueInfo* stream = topic->partition(progress.granted);
+    if (stream != nullptr && !allowed(catalog, access, Resource::queue, stream->name))
+      return fail(
+          ReplyCode::access_refused,
+          fmt::format(
+              "{} {}: it is a Kafka topic, and also needs that permission on its partition '{}'",
+              access_words[static_cast<std::size_t>(access)], refusal(Resource::exchange, exchange),
+              stream->name));
+    if (external_) progress.granted_at = external_->now();
+  }
+  progress.granted = count;
+  return {};
 }
 
 // Substitutes variables literally: their values are not regular expressions. A variable without a

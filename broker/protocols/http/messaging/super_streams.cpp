@@ -20,6 +20,7 @@
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/super_streams/super_streams.h"
+#include "broker/catalog/topics/guarded_topics.h"
 #include "broker/json/amqp_table.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/amqp_limits.h"
@@ -188,19 +189,19 @@ awaitable<Response> delete_super_stream(Context& context, Request request) {
   const auto has = [](const catalog::Arguments& arguments, std::string_view key) {
     return std::ranges::any_of(arguments, [key](const auto& each) { return each.name == key; });
   };
-  std::vector<QueueId> partitions;
+  std::vector<const catalog::QueueInfo*> partitions;
   catalog->for_each_binding([&](const catalog::BindingInfo& binding) {
     if (binding.vhost != vhost || binding.source != name ||
         binding.kind != catalog::DestinationKind::queue ||
         !binding.arguments.find("x-stream-partition-order"))
       return;
-    if (const auto* queue = catalog->queue(vhost, binding.destination))
-      partitions.push_back(queue->id);
+    if (const auto* queue = catalog->queue(vhost, binding.destination)) partitions.push_back(queue);
   });
   if (partitions.empty() && !has(catalog->exchange(vhost, name)->arguments, "x-super-stream"))
     co_return bad_request(fmt::format("exchange '{}' is not a super stream", name));
-  for (const QueueId partition : partitions) {
-    const auto gone = co_await remove_queue(context, request, partition, false, false);
+  partitions = deleted_with_super_stream(*catalog, vhost, name, std::move(partitions));
+  for (const catalog::QueueInfo* partition : partitions) {
+    const auto gone = co_await remove_queue(context, request, partition->id, false, false);
     if (!gone && gone.error().code != ReplyCode::not_found) co_return refusal(gone.error());
   }
   co_return co_await answer_change(context, request, catalog::DeleteExchange{vhost, name});

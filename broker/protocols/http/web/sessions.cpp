@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/catalog/topics/guarded_topics.h"
 #include "broker/config/settings.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/api_state.h"
@@ -153,12 +154,19 @@ awaitable<Response> get_access(Context& context, Request request) {
   const std::string kind = request.at("kind");
   if (!catalog || (kind != "queue" && kind != "exchange")) co_return not_found();
   const auto resource = kind == "queue" ? auth::Resource::queue : auth::Resource::exchange;
+  const auto topic = kind == "exchange"
+                         ? catalog::guarded_topic(*catalog, request.at("vhost"), request.at("name"))
+                         : std::nullopt;
   json::object rights;
   for (const auto& [name, access] :
        {std::pair("configure", auth::Access::configure), std::pair("write", auth::Access::write),
         std::pair("read", auth::Access::read)}) {
-    const auth::Decision decision =
+    auth::Decision decision =
         co_await may_access(*catalog, request, resource, access, request.at("name"));
+    // The answer only enables buttons, so one partition stands for all.
+    if (topic && decision == auth::Decision::allowed)
+      decision = co_await may_access(*catalog, request, auth::Resource::queue, access,
+                                     topic->first_stream().name);
     if (decision == auth::Decision::unavailable) co_return authorizer_outage();
     rights[name] = decision == auth::Decision::allowed;
   }

@@ -1,0 +1,33 @@
+#include "broker/catalog/topics/guarded_topics.h"
+
+#include <algorithm>
+
+#include "broker/catalog/arguments.h"
+
+namespace warren::catalog {
+
+std::optional<Topic> guarded_topic(const Snapshot& catalog, std::string_view vhost,
+                                   std::string_view exchange) {
+  const TopicRecord* record = catalog.topics().by_name.find({vhost, exchange, true});
+  const ExchangeInfo* info = record == nullptr ? nullptr : catalog.exchange(vhost, exchange);
+  if (info == nullptr) return std::nullopt;
+  const Argument* mark = find_argument(info->arguments, guarded_topic_argument);
+  if (mark == nullptr || mark->value != "true") return std::nullopt;
+  return Topic(catalog, *record);
+}
+
+std::vector<const QueueInfo*> deleted_with_super_stream(const Snapshot& catalog,
+                                                        std::string_view vhost,
+                                                        std::string_view exchange,
+                                                        std::vector<const QueueInfo*> bound) {
+  if (const auto topic = guarded_topic(catalog, vhost, exchange)) return topic->streams();
+  std::erase_if(bound, [&](const QueueInfo* queue) {
+    const std::optional<Topic> owner = topic_of(catalog, *queue);
+    return owner && guarded_topic(catalog, vhost, owner->name());
+  });
+  std::ranges::sort(bound, {}, &QueueInfo::id);
+  bound.erase(std::ranges::unique(bound).begin(), bound.end());
+  return bound;
+}
+
+}  // namespace warren::catalog

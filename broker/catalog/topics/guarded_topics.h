@@ -1,0 +1,29 @@
+// A topic is guarded if its exchange has the argument below. The exchange then stands for exactly
+// the topic's partitions, for permissions and for deletion. Pure: any thread.
+// docs/internals/decisions/0064-a-topic-is-one-object.md.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "broker/catalog/levels.h"
+#include "broker/catalog/topics/topic_directory.h"
+
+namespace warren::catalog {
+
+// From this level on, CreateTopic sets the argument.
+constexpr Level guarded_topics_level{5};
+inline constexpr std::string_view guarded_topic_argument = "x-kafka-topic";
+
+std::optional<Topic> guarded_topic(const Snapshot& catalog, std::string_view vhost,
+                                   std::string_view exchange);
+
+// The queues that are deleted with a super stream, each once. These are the partitions of a guarded
+// topic, and otherwise those of `bound` that belong to no guarded topic.
+std::vector<const QueueInfo*> deleted_with_super_stream(const Snapshot& catalog,
+                                                        std::string_view vhost,
+                                                        std::string_view exchange,
+                                                        std::vector<const QueueInfo*> bound);
+
+}  // namespace warren::catalog

@@ -1,0 +1,78 @@
+#include "broker/node/alarms/topic_overlaps.h"
+
+#include <fmt/format.h>
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "broker/base/pattern.h"
+#include "broker/catalog/topics/guarded_topics.h"
+
+namespace warren {
+
+namespace {
+
+// A topic whose name looks like that of another topic's partition.
+struct AmbiguousTopic {
+  std::string name;
+  std::string own_partition, other_partition;
+
+  // A pattern that is meant for this topic would also match its partitions.
+  bool is_matched_by_accident(const Pattern& pattern) const {
+    return pattern.found_in(name) && pattern.found_in(other_partition) &&
+           !pattern.found_in(own_partition);
+  }
+};
+
+std::optional<AmbiguousTopic> as_ambiguous(const catalog::Snapshot& catalog,
+                                           const catalog::Topic& topic) {
+  const std::size_t hyphen = topic.name().rfind('-');
+  if (hyphen == std::string::npos || guarded_topic(catalog, topic.vhost(), topic.name()))
+    return std::nullopt;
+  const std::string prefix = topic.name().substr(0, hyphen);
+  const auto other = find_topic(catalog, topic.vhost(), prefix);
+  const bool has_other = other && other->is_super_stream();
+  if (!has_other && !topic.is_super_stream()) return std::nullopt;
+  return AmbiguousTopic{
+      topic.name(),
+      topic.is_super_stream() ? topic.first_stream().name
+                              : catalog::partition_name(topic.name(), 0),
+      has_other ? other->first_stream().name : catalog::partition_name(prefix, 0)};
+}
+
+}  // namespace
+
+void check_topic_overlaps(const catalog::Snapshot& catalog,
+                          std::vector<inspect::SecurityFinding>& findings) {
+  constexpr std::size_t max_named = 10;
+  std::map<std::string, std::vector<AmbiguousTopic>> by_vhost;
+  for (const catalog::Topic& topic : list_topics(catalog))
+    if (auto ambiguous = as_ambiguous(catalog, topic))
+      by_vhost[topic.vhost()].push_back(*std::move(ambiguous));
+  std::set<std::string> cases;
+  catalog.for_each_permission([&](const catalog::PermissionInfo& permission) {
+    const auto topics = by_vhost.find(permission.vhost);
+    if (topics == by_vhost.end()) return;
+    for (const std::string& text :
+         std::set{permission.configure, permission.write, permission.read}) {
+      const Pattern pattern = Pattern::compile_or_nothing(text);
+      for (const AmbiguousTopic& topic : topics->second)
+        if (cases.size() < max_named && topic.is_matched_by_accident(pattern))
+          cases.insert(fmt::format("'{}' in vhost '{}' for user '{}'", topic.name, permission.vhost,
+                                   permission.user));
+    }
+  });
+  if (cases.empty()) return;
+  findings.push_back(
+      {"topic_overlap",
+       fmt::format("Permissions for the partitions of one topic also match another topic: {}{}",
+                   fmt::join(cases, ", "), cases.size() == max_named ? ", and possibly more" : ""),
+       "Narrow the patterns with 'warrenctl set_permissions', for example to "
+       "^orders(-[0-9]{1,2})?$"});
+}
+
+}  // namespace warren
