@@ -45,6 +45,7 @@
 #include "broker/protocols/amqp10/connection_factory.h"
 #include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/server/server.h"
+#include "broker/protocols/kafka/monitoring/reader_search.h"
 #include "broker/queue_group/entry_trimmer.h"
 #include "broker/runtime/inherited.h"
 #include "broker/runtime/log.h"
@@ -341,6 +342,8 @@ void Node::start_service() {
                      backend_->backend().definitions(i), &backend_->backend().log(i)});
   contexts_ = std::make_shared<service::ReactorContexts>(
       parts, front_end_settings(settings_), login_chains_->clients, backend_->backend().memory());
+  for (const std::shared_ptr<service::ReactorContext>& context : contexts_->all())
+    context->find_readers = kafka::reader_search(*context, *inspector_);
   metrics_->on_serving(*contexts_);
   std::vector<std::unique_ptr<inspect::LaneSampler>> samplers;
   for (std::size_t i = 0; i < reactors_->size(); ++i)

@@ -30,7 +30,9 @@ void ClientRegistry::list(const ListingRequest& request,
       std::make_shared<std::vector<std::vector<ClientDescription>>>(contexts_.size());
   for_each_connection(
       [parts, request](std::size_t reactor, const Client& client) {
-        if (request.logs_only && !uses_logs(client)) return;
+        const bool may_fetch =
+            request.fetched_streams && client.login().protocol() == metrics::Protocol::kafka;
+        if (request.logs_only && !may_fetch && !uses_logs(client)) return;
         if (!request.queue || client.consumers(request.queue) > 0)
           (*parts)[reactor].push_back(client.describe(request));
       },

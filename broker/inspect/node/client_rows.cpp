@@ -63,6 +63,9 @@ std::vector<Consumer> take_consumer_rows(ClientDescriptions& clients) {
   for (const service::ClientDescription& client : clients)
     for (const LogSubscription& subscription : client.log_subscriptions)
       rows.push_back(consumer_row(client.row, subscription));
+  for (const service::ClientDescription& client : clients)
+    for (const service::FetchedStream& fetched : client.fetched_streams)
+      rows.push_back(consumer_row(client, fetched));
   return rows;
 }
 

@@ -54,6 +54,8 @@ service::ListingRequest listing_request(QueryKind asked, const Query& query) {
   if (asked == QueryKind::log_publishers || asked == QueryKind::log_subscriptions)
     request.flow = query.sampling.flow;
   request.logs_only = asked >= QueryKind::log_readers && asked <= QueryKind::log_subscriptions;
+  request.fetched_streams =
+      asked == QueryKind::consumers || (asked == QueryKind::log_readers && query.measure != 0);
   if (!query.queues.empty()) request.queue = query.queues.front();
   return request;
 }

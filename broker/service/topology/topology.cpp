@@ -17,6 +17,7 @@
 #include "broker/service/names.h"
 #include "broker/service/stats/traffic.h"
 #include "broker/service/topology/arguments.h"
+#include "broker/service/topology/client_deletion.h"
 #include "broker/service/topology/history_replay.h"
 #include "broker/service/topology/queue_type.h"
 #include "broker/service/topology/redeclare.h"
@@ -327,9 +328,9 @@ Result<void> Topology::try_delete_queue(const QueueDeletion& deletion,
     return std::unexpected(catalog::queue_in_use(name, vhost()));
   };
   subscriber_.defer_cancels();
-  definitions().delete_queue((*queue)->id, deletion.if_unused, deletion.if_empty,
-                             audited_deletion(client_.context(), client_.actor(), (*queue)->id,
-                                              sequencer_.wait("queue.delete", std::move(deleted))));
+  delete_queue_for_client(client_.context(), (*queue)->id, deletion.if_unused, deletion.if_empty,
+                          audited_deletion(client_.context(), client_.actor(), (*queue)->id,
+                                           sequencer_.wait("queue.delete", std::move(deleted))));
   return {};
 }
 

@@ -27,6 +27,10 @@ std::string subscription_tag(const LogSubscription& subscription) {
   return "stream.subid-" + std::to_string(subscription.id);
 }
 
+std::string fetch_tag(const service::ClientDescription& client) {
+  return "kafka." + service::client_name(client);
+}
+
 // Clients send the name under which they store their offset in this property.
 std::string offset_name_of(const LogSubscription& subscription) {
   const auto name = std::ranges::find(subscription.properties, "name", &Argument::name);
@@ -51,6 +55,9 @@ std::vector<LogReader> log_readers(std::span<const service::ClientDescription> c
     for (const LogSubscription& one : client.log_subscriptions)
       rows.push_back({one.stream, "", connection, ConsumerNumber(one.id), subscription_tag(one),
                       name, connection, offset_name_of(one), one.position});
+    for (const service::FetchedStream& one : client.fetched_streams)
+      rows.push_back({one.stream, "", connection, ConsumerNumber(one.stream.value),
+                      fetch_tag(client), name, connection, "", one.position});
     for (const service::ChannelDescription& channel : client.channels)
       for (const service::ConsumerDescription& one : channel.consumers)
         if (one.position)
@@ -72,6 +79,18 @@ Consumer consumer_row(const Connection& connection, const LogSubscription& subsc
           .active = subscription.position.active,
           .activity_status = std::string(subscription.activity_status()),
           .arguments = subscription.properties};
+}
+
+Consumer consumer_row(const service::ClientDescription& client,
+                      const service::FetchedStream& fetched) {
+  return {.vhost = client.row.vhost,
+          .queue = fetched.queue,
+          .tag = fetch_tag(client),
+          .user = client.row.user,
+          .channel = client.row.name,
+          .connection = client.row.name,
+          .number = ConsumerNumber(fetched.stream.value),
+          .ack_required = false};
 }
 
 ConsumerActivity activity_row(const Connection& connection, const LogSubscription& subscription) {

@@ -17,6 +17,8 @@ std::vector<LogReader> log_readers(std::span<const service::ClientDescription> c
 
 // A subscription in the listing of all consumers, where its connection stands in for a channel.
 Consumer consumer_row(const Connection& connection, const LogSubscription& subscription);
+Consumer consumer_row(const service::ClientDescription& client,
+                      const service::FetchedStream& fetched);
 ConsumerActivity activity_row(const Connection& connection, const LogSubscription& subscription);
 
 }  // namespace warren::inspect

@@ -49,7 +49,7 @@ void LogListings::collect(const Scope& scope, Done<LogState> done) {
     if (scope.streams) return ask_states(*scope.streams, scope.log_detail, std::move(done));
     ask_states(streams_in(*catalog, scope), scope.log_detail,
                [this, done = std::move(done)](std::vector<LogState> states) mutable {
-                 add_readers(std::move(states), std::move(done));
+                 add_readers(std::move(states), Readers::without_kafka, std::move(done));
                });
   });
 }
@@ -94,7 +94,7 @@ Done<Queue> LogListings::adding_lag(Done<Queue> done) {
     };
     ask_states(std::move(streams), LogDetail::lags,
                [this, attach = std::move(attach)](std::vector<LogState> states) mutable {
-                 add_readers(std::move(states), std::move(attach));
+                 add_readers(std::move(states), Readers::all, std::move(attach));
                });
   };
 }
@@ -116,7 +116,7 @@ Done<Consumer> LogListings::adding_lag(Done<Consumer> done) {
     };
     ask_states(std::move(streams), LogDetail::bounds,
                [this, attach = std::move(attach)](std::vector<LogState> states) mutable {
-                 add_readers(std::move(states), std::move(attach));
+                 add_readers(std::move(states), Readers::all, std::move(attach));
                });
   };
 }
@@ -153,9 +153,10 @@ void LogListings::complete(std::vector<LogState>& states, LogDetail detail) cons
 }
 
 // If a stream has a row for each replica, the first one gets all readers.
-void LogListings::add_readers(std::vector<LogState> states, Done<LogState> done) {
+void LogListings::add_readers(std::vector<LogState> states, Readers which, Done<LogState> done) {
   if (states.empty()) return done({});
-  Query query{.asked = std::to_underlying(QueryKind::log_readers)};
+  Query query{.asked = std::to_underlying(QueryKind::log_readers),
+              .measure = std::to_underlying(which)};
   if (states.front().stream == states.back().stream) query.queues = {states.front().stream};
   gather_.counts<LogReader>(query, [states = std::move(states), done = std::move(done)](
                                        std::vector<LogReader> readers) mutable {

@@ -32,7 +32,9 @@ class LogListings {
 
  private:
   void ask_states(std::vector<QueueId> streams, LogDetail detail, Done<LogState> done);
-  void add_readers(std::vector<LogState> states, Done<LogState> done);
+  // Kafka's consumers have findings and metrics of their own, by group.
+  enum class Readers : std::uint8_t { without_kafka, all };
+  void add_readers(std::vector<LogState> states, Readers which, Done<LogState> done);
   // Adds the stream's names and threshold, and drops the rows of deleted streams and old leaders.
   void complete(std::vector<LogState>& states, LogDetail detail) const;
   template <typename Row>

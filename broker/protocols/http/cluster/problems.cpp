@@ -27,6 +27,7 @@
 #include "broker/protocols/http/router.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/visibility.h"
+#include "broker/protocols/kafka/monitoring/topic_problems.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/reactor_context.h"
 #include "broker/service/storage_limit/storage_accounts.h"
@@ -136,10 +137,23 @@ void add_failing_cleanups(const catalog::Snapshot& catalog, const Request& reque
   }
 }
 
+awaitable<std::vector<inspect::Problem>> incomplete_topics(Context& context,
+                                                           const Request& request) {
+  const auto catalog = context.catalog();
+  if (!catalog) co_return std::vector<inspect::Problem>();
+  co_return co_await aside(context.inspector, [&] {
+    return kafka::topic_problems(*catalog, [&](const std::string& vhost) {
+      return may_look_into(*catalog, request, vhost);
+    });
+  });
+}
+
 // Like the health checks, it tells every user about outages. Only monitors see a node's figures.
 awaitable<Response> get_problems(Context& context, Request request) {
   std::vector<inspect::Problem> problems = find_problems(co_await observe(context, request));
   for (inspect::Problem& problem : co_await kafka_group_problems(context, request))
+    problems.push_back(std::move(problem));
+  for (inspect::Problem& problem : co_await incomplete_topics(context, request))
     problems.push_back(std::move(problem));
   if (const auto catalog = context.catalog(); catalog && request.is_monitor())
     add_failing_cleanups(*catalog, request, problems);

@@ -1,6 +1,8 @@
 #include "broker/protocols/http/kafka/group_survey.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <span>
 #include <utility>
 
 #include "broker/config/settings.h"
@@ -22,7 +24,43 @@ using boost::asio::awaitable;
 constexpr Milliseconds group_listing_time{1000};
 constexpr std::size_t group_offsets_per_ms_of_reuse = 2, max_group_survey_reuse_ms = 10'000;
 
+std::map<QueueId, inspect::QueueLog> slowest_group_lags(
+    std::span<const kafka::GroupDescription> groups, kafka::StreamStates states) {
+  std::map<QueueId, inspect::QueueLog> partitions;
+  for (const kafka::GroupDescription& group : groups)
+    for (const kafka::CommittedOffset& offset : group.offsets) {
+      const inspect::LogState* state = kafka::find_state(states, offset.stream);
+      if (state == nullptr || offset.offset < 0) continue;
+      inspect::QueueLog& log = partitions[offset.stream];
+      log.lag = std::max(log.lag, state->lag_from(static_cast<std::uint64_t>(offset.offset)));
+      log.is_behind = state->is_behind(log.lag);
+    }
+  return partitions;
+}
+
 }  // namespace
+
+void KafkaGroupSurvey::add_lag(inspect::Queue& row) const {
+  const auto found = partitions.find(row.id);
+  auto& log = row.log.unsent;
+  if (!log || found == partitions.end()) return;
+  log->lag = std::max(log->lag, found->second.lag);
+  log->is_behind |= found->second.is_behind;
+}
+
+void add_group_lags(inspect::QueueSelection& selection,
+                    std::shared_ptr<const KafkaGroupSurvey> groups) {
+  if (!groups) return;
+  selection.fetch = [groups = std::move(groups), fetch = std::move(selection.fetch)](
+                        std::span<const std::size_t> positions,
+                        inspect::Done<inspect::Queue> done) {
+    fetch(positions, [groups, done = std::move(done)](std::vector<inspect::Queue> rows) mutable {
+      for (inspect::Queue& row : rows)
+        groups->add_lag(row);
+      done(std::move(rows));
+    });
+  };
+}
 
 std::expected<std::shared_ptr<service::ReactorContext>, Response> group_service(
     const Context& context) {
@@ -60,8 +98,10 @@ awaitable<std::expected<KafkaGroupSurvey, Response>> survey_groups(Context& cont
       offsets += group.offsets.size();
     const Milliseconds reuse(
         std::min(offsets / group_offsets_per_ms_of_reuse, max_group_survey_reuse_ms));
+    auto partitions = slowest_group_lags(listing->groups, states);
     return KafkaGroupSurvey{kafka::summarize_groups(std::move(listing->groups), states),
-                            listing->is_complete, runtime::boot_now() + reuse};
+                            listing->is_complete, runtime::boot_now() + reuse,
+                            std::move(partitions)};
   });
 }
 
@@ -77,19 +117,25 @@ awaitable<std::expected<std::optional<kafka::GroupDescription>, Response>> group
   co_return *std::move(group);
 }
 
+awaitable<std::shared_ptr<const KafkaGroupSurvey>> recent_group_survey(Context& context) {
+  const auto catalog = context.catalog();
+  if (!catalog || !kafka::is_enabled_on_any_node(*catalog)) co_return nullptr;
+  std::shared_ptr<const KafkaGroupSurvey> survey = context.state->kafka_groups;
+  if (!survey || runtime::boot_now() >= survey->valid_until) {
+    auto fresh = co_await survey_groups(context, std::nullopt, {.offsets = true});
+    if (!fresh) co_return nullptr;
+    survey = std::make_shared<const KafkaGroupSurvey>(*std::move(fresh));
+    context.state->kafka_groups = survey;
+  }
+  co_return survey;
+}
+
 // A group whose leader does not answer is left out, because the missing quorum is a problem itself.
 awaitable<std::vector<inspect::Problem>> kafka_group_problems(Context& context,
                                                               const Request& request) {
   const auto catalog = context.catalog();
-  if (!catalog || !kafka::is_enabled_on_any_node(*catalog))
-    co_return std::vector<inspect::Problem>();
-  std::shared_ptr<const KafkaGroupSurvey> survey = context.state->kafka_groups;
-  if (!survey || runtime::boot_now() >= survey->valid_until) {
-    auto fresh = co_await survey_groups(context, std::nullopt, {.offsets = true});
-    if (!fresh) co_return std::vector<inspect::Problem>();
-    survey = std::make_shared<const KafkaGroupSurvey>(*std::move(fresh));
-    context.state->kafka_groups = survey;
-  }
+  const auto survey = co_await recent_group_survey(context);
+  if (!catalog || !survey) co_return std::vector<inspect::Problem>();
   co_return co_await aside(context.inspector, [&] {
     std::vector<const kafka::GroupSummary*> visible;
     for (const kafka::GroupSummary& summary : survey->groups)

@@ -4,6 +4,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <cstddef>
 #include <expected>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,9 +19,13 @@
 namespace warren::http {
 
 struct KafkaGroupSurvey {
-  std::vector<kafka::GroupSummary> groups;  // by vhost and name
-  bool is_complete = true;                  // false: a leader of groups did not answer
-  BootTime valid_until{};                   // for the diagnosis, which reuses it
+  std::vector<kafka::GroupSummary> groups;            // by vhost and name
+  bool is_complete = true;                            // false: a leader of groups did not answer
+  BootTime valid_until{};                             // for recent_group_survey()
+  std::map<QueueId, inspect::QueueLog> partitions{};  // with the lag of the slowest group
+
+  // Raises the lag of a stream's row to that of its slowest group.
+  void add_lag(inspect::Queue& row) const;
 };
 
 // Error: 503, the node serves no clients.
@@ -35,12 +40,19 @@ boost::asio::awaitable<std::vector<inspect::LogState>> partition_states(
 boost::asio::awaitable<std::expected<KafkaGroupSurvey, Response>> survey_groups(
     Context& context, std::optional<std::string> vhost, kafka::GroupDetail detail);
 
+// The groups of all vhosts. With many offsets, the result may be up to ten seconds old. It is null
+// if no node has Kafka enabled, or this node serves no clients.
+boost::asio::awaitable<std::shared_ptr<const KafkaGroupSurvey>> recent_group_survey(
+    Context& context);
+// Applies KafkaGroupSurvey::add_lag() to the rows that are fetched. `groups` may be null.
+void add_group_lags(inspect::QueueSelection& selection,
+                    std::shared_ptr<const KafkaGroupSurvey> groups);
+
 // With members and offsets; nothing if there is no such group. Errors: 400, 404 and 503.
 boost::asio::awaitable<std::expected<std::optional<kafka::GroupDescription>, Response>>
 group_in_path(Context& context, const Request& request);
 
-// Only warnings, and only about the vhosts that the user may look into. With many offsets, the
-// result may be up to ten seconds old.
+// Only warnings, and only about the vhosts that the user may look into.
 boost::asio::awaitable<std::vector<inspect::Problem>> kafka_group_problems(Context& context,
                                                                            const Request& request);
 

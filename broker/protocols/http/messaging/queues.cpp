@@ -24,6 +24,7 @@
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/cluster/raft_groups.h"
+#include "broker/protocols/http/kafka/group_survey.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/messaging/amqp_json.h"
 #include "broker/protocols/http/messaging/arguments.h"
@@ -39,6 +40,7 @@
 #include "broker/runtime/system_clock.h"
 #include "broker/service/audit/audit_log.h"
 #include "broker/service/reactor_context.h"
+#include "broker/service/topology/client_deletion.h"
 
 namespace warren::http {
 
@@ -107,14 +109,18 @@ awaitable<inspect::QueueChoice> visible_queues(inspect::Inspector& inspector, Re
   co_return choice;
 }
 
-awaitable<Response> one_queue(inspect::Inspector& inspector, Request request) {
+awaitable<Response> one_queue(Context& context, Request request) {
+  inspect::Inspector& inspector = context.inspector;
   const auto stats = Stats::of(request, runtime::wall_ms_now());
   if (!stats) co_return stats.error();
   inspect::Scope scope(request.at("vhost"), stats->sampling);
   scope.with_ages = stats->on;
   const inspect::QueueChoice choice = co_await visible_queues(inspector, request);
-  const QueuePage found = co_await page_of(inspector, scope, choice);
+  QueuePage found = co_await page_of(inspector, scope, choice);
   if (found.rows.empty()) co_return not_found();
+  if (found.rows.front().log.unsent)
+    if (const auto groups = co_await recent_group_survey(context))
+      groups->add_lag(found.rows.front());
   json::object out = queue_json(found.rows.front(), *stats, true);
   if (stats->on) {
     scope.queue = request.at("name");
@@ -154,7 +160,8 @@ inspect::Measure measure_named(std::string_view column) {
 }
 
 // If the order depends only on names or on one count, rows are built only for the requested page.
-awaitable<Response> list_queues(inspect::Inspector& inspector, Request request, bool detailed) {
+awaitable<Response> list_queues(Context& context, Request request, bool detailed) {
+  inspect::Inspector& inspector = context.inspector;
   const auto query = ListQuery::of(request);
   if (!query) co_return query.error();
   const inspect::Measure measure =
@@ -183,6 +190,7 @@ awaitable<Response> list_queues(inspect::Inspector& inspector, Request request, 
   scope.with_ages = stats->on;
   auto selection = co_await await_value<inspect::QueueSelection>(
       [&](auto done) { inspector.select(scope, std::move(choice), std::move(done)); });
+  if (stats->on) add_group_lags(selection, co_await recent_group_survey(context));
   const auto json_of = [stats = *stats, detailed](const inspect::Queue& queue) {
     return queue_json(queue, stats, detailed);
   };
@@ -206,13 +214,13 @@ json::object replica_json(const inspect::Group& group, const inspect::GroupMembe
           {"Term", group.term}};
 }
 
-awaitable<Response> get_queues(inspect::Inspector& inspector, Request request) {
-  if (request.part.contains("name")) return one_queue(inspector, std::move(request));
-  return list_queues(inspector, std::move(request), false);
+awaitable<Response> get_queues(Context& context, Request request) {
+  if (request.part.contains("name")) return one_queue(context, std::move(request));
+  return list_queues(context, std::move(request), false);
 }
 
-awaitable<Response> get_detailed_queues(inspect::Inspector& inspector, Request request) {
-  return list_queues(inspector, std::move(request), true);
+awaitable<Response> get_detailed_queues(Context& context, Request request) {
+  return list_queues(context, std::move(request), true);
 }
 
 awaitable<Response> get_quorum_status(inspect::Inspector& inspector, Request request) {
@@ -343,8 +351,8 @@ awaitable<Result<std::uint64_t>> remove_queue(Context& context, const Request& r
     if (const catalog::QueueInfo* info = service->catalog().queue(queue);
         info != nullptr && catalog::has_failure_mark(service->catalog().parameters(), info->group))
       return done(std::unexpected(catalog::failed_group_error(info->group)));
-    service->definitions().delete_queue(
-        queue, if_unused, if_empty,
+    service::delete_queue_for_client(
+        *service, queue, if_unused, if_empty,
         service::audited_deletion(*service, actor, queue, std::move(done)));
   });
 }

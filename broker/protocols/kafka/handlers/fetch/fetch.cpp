@@ -6,6 +6,7 @@
 #include <string>
 
 #include "broker/protocols/kafka/handlers/fetch/fetch_sessions.h"
+#include "broker/protocols/kafka/handlers/fetch/fetched_streams.h"
 #include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
 #include "broker/protocols/kafka/handlers/fetch/pending_fetch.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
@@ -19,7 +20,8 @@ class Fetcher final : public ConnectionPart {
  public:
   explicit Fetcher(ConnectionContext& context)
       : history_{{context.node(), context.vhost(), context.client.login().protocol()}},
-        sessions_(context) {}
+        sessions_(context),
+        streams_(context) {}
 
   void start(const Call<FetchRequest>& call) {
     pending_.reset();
@@ -33,6 +35,7 @@ class Fetcher final : public ConnectionPart {
     const FetchSessions::Found found = sessions_.open(call.request());
     if (!found) return call.answer({.error = found.error()});
     (*found)->prepare(call.guard([this, call, session = *found] {
+      streams_.note(*session);
       pending_ = std::make_unique<PendingFetch>(call, session, history_);
     }));
   }
@@ -40,6 +43,11 @@ class Fetcher final : public ConnectionPart {
     sessions_.on_tick(now);
     if (pending_) pending_->on_tick();
     go_on();
+    streams_.on_tick(now, pending_ != nullptr);
+  }
+  void describe(const service::ListingRequest& request,
+                service::ClientDescription& description) const override {
+    streams_.describe(request, description);
   }
   void go_on() override {
     if (pending_ && pending_->is_answered()) pending_.reset();
@@ -59,6 +67,7 @@ class Fetcher final : public ConnectionPart {
   std::set<std::string> resolved_names_;  // which the current request points to
   FetchHistory history_;
   FetchSessions sessions_;
+  FetchedStreams streams_;
   std::unique_ptr<PendingFetch> pending_;
 };
 

@@ -1,0 +1,99 @@
+#include "broker/protocols/kafka/monitoring/topic_problems.h"
+
+#include <fmt/format.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "broker/catalog/topics/guarded_topics.h"
+#include "broker/protocols/kafka/monitoring/enabled_nodes.h"
+
+namespace warren::kafka {
+
+namespace {
+
+constexpr std::size_t max_named_topic_problems = 10;
+
+// The partitions that are bound to the exchange of their own topic.
+std::set<QueueId> bound_partitions(const catalog::Snapshot& catalog) {
+  std::set<QueueId> bound;
+  catalog.visit_bindings([&](const catalog::BindingInfo& binding) {
+    const auto* topic = catalog.topics().by_name.find({binding.vhost, binding.source, true});
+    if (topic == nullptr || binding.kind != catalog::DestinationKind::queue) return;
+    const catalog::QueueInfo* queue = catalog.queue(binding.vhost, binding.destination);
+    const auto* place = queue == nullptr ? nullptr : catalog.topics().streams.find(queue->id);
+    if (place != nullptr && place->super_stream == topic->id) bound.insert(place->stream);
+  });
+  return bound;
+}
+
+// Only CreateTopic stores a default retention, and it creates no plain stream.
+std::optional<inspect::Problem> lost_exchange(const catalog::Topic& plain) {
+  if (!plain.definition().default_retention_ms || !plain.name().ends_with("-0"))
+    return std::nullopt;
+  return inspect::Problem{
+      .kind = "missing_partition",
+      .summary = fmt::format("The exchange of topic '{}' in vhost '{}' was deleted, so each of its "
+                             "streams is a topic of its own.",
+                             plain.name().substr(0, plain.name().size() - 2), plain.vhost()),
+      .action =
+          "Delete the streams, or declare the exchange with x-kafka-topic set to true and run "
+          "'warrenctl add_super_stream' with their number.",
+      .vhost = plain.vhost()};
+}
+
+// `bound` is null if the topic's bindings are left to its owner.
+std::optional<inspect::Problem> lost_partitions(const catalog::Topic& topic,
+                                                const std::set<QueueId>* bound) {
+  std::vector<std::uint32_t> missing, unbound;
+  for (std::uint32_t number = 0; number < topic.partition_count(); ++number) {
+    const catalog::QueueInfo* stream = topic.partition(number);
+    if (stream == nullptr)
+      missing.push_back(number);
+    else if (bound != nullptr && !bound->contains(stream->id))
+      unbound.push_back(number);
+  }
+  const std::vector<std::uint32_t>& lost = missing.empty() ? unbound : missing;
+  if (lost.empty()) return std::nullopt;
+  return inspect::Problem{
+      .kind = "missing_partition",
+      .summary =
+          fmt::format("Topic '{}' in vhost '{}' has no {} for partition {}{}, so {}.", topic.name(),
+                      topic.vhost(), missing.empty() ? "binding" : "stream", lost.front(),
+                      lost.size() > 1 ? fmt::format(" and {} more", lost.size() - 1) : "",
+                      missing.empty() ? "its exchange routes nothing there"
+                                      : "clients can neither write nor read there"),
+      .action = bound == nullptr
+                    ? "Declare the stream, and bind it with its number as x-stream-partition-order."
+                    : fmt::format("Run 'warrenctl add_super_stream {} --partitions {}' in that "
+                                  "vhost, which adds only what is missing.",
+                                  topic.name(), topic.partition_count()),
+      .vhost = topic.vhost()};
+}
+
+}  // namespace
+
+std::vector<inspect::Problem> topic_problems(
+    const catalog::Snapshot& catalog, const std::function<bool(const std::string&)>& sees_vhost) {
+  std::vector<inspect::Problem> problems;
+  if (catalog.topics().by_name.empty() || !is_enabled_on_any_node(catalog)) return problems;
+  const std::set<QueueId> bound = bound_partitions(catalog);
+  std::size_t count = 0;
+  for (const catalog::Topic& topic : list_topics(catalog)) {
+    const bool is_guarded = guarded_topic(catalog, topic.vhost(), topic.name()).has_value();
+    auto problem = topic.is_super_stream() ? lost_partitions(topic, is_guarded ? &bound : nullptr)
+                                           : lost_exchange(topic);
+    if (!problem || !sees_vhost(topic.vhost())) continue;
+    if (++count <= max_named_topic_problems) problems.push_back(*std::move(problem));
+  }
+  if (count > max_named_topic_problems)
+    problems.push_back({.kind = "missing_partition",
+                        .summary = fmt::format("In all, {} topics are incomplete.", count),
+                        .action = "Repair those that are named, and repeat the diagnosis."});
+  return problems;
+}
+
+}  // namespace warren::kafka
