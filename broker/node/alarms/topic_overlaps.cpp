@@ -7,7 +7,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 
 #include "broker/base/pattern.h"
 #include "broker/catalog/topics/guarded_topics.h"
@@ -44,6 +43,17 @@ std::optional<AmbiguousTopic> as_ambiguous(const catalog::Snapshot& catalog,
       has_other ? other->first_stream().name : catalog::partition_name(prefix, 0)};
 }
 
+// The reverse case: the pattern for the topic `orders-1` also matches partition 1 of `orders`.
+std::optional<AmbiguousTopic> namesake_partition(const catalog::Snapshot& catalog,
+                                                 const catalog::Topic& topic) {
+  const catalog::QueueInfo* stream = catalog.queue(topic.vhost(), topic.name());
+  const auto owner = stream == nullptr ? std::nullopt : topic_of(catalog, *stream);
+  if (!owner || owner->id() == topic.id()) return std::nullopt;
+  return AmbiguousTopic{stream->name,
+                        catalog::partition_name(owner->name(), owner->partition_count()),
+                        topic.first_stream().name};
+}
+
 }  // namespace
 
 void check_topic_overlaps(const catalog::Snapshot& catalog,
@@ -51,8 +61,8 @@ void check_topic_overlaps(const catalog::Snapshot& catalog,
   constexpr std::size_t max_named = 10;
   std::map<std::string, std::vector<AmbiguousTopic>> by_vhost;
   for (const catalog::Topic& topic : list_topics(catalog))
-    if (auto ambiguous = as_ambiguous(catalog, topic))
-      by_vhost[topic.vhost()].push_back(*std::move(ambiguous));
+    for (const auto& ambiguous : {as_ambiguous(catalog, topic), namesake_partition(catalog, topic)})
+      if (ambiguous) by_vhost[topic.vhost()].push_back(*ambiguous);
   std::set<std::string> cases;
   catalog.for_each_permission([&](const catalog::PermissionInfo& permission) {
     const auto topics = by_vhost.find(permission.vhost);
@@ -69,7 +79,7 @@ void check_topic_overlaps(const catalog::Snapshot& catalog,
   if (cases.empty()) return;
   findings.push_back(
       {"topic_overlap",
-       fmt::format("Permissions for the partitions of one topic also match another topic: {}{}",
+       fmt::format("Permissions for one topic also match a name of another: {}{}",
                    fmt::join(cases, ", "), cases.size() == max_named ? ", and possibly more" : ""),
        "Narrow the patterns with 'warrenctl set_permissions', for example to "
        "^orders(-[0-9]{1,2})?$"});

@@ -9,7 +9,7 @@
 
 namespace warren {
 
-// Adds at most one finding, which names the first cases. Guarded topics are not affected.
+// Adds at most one finding, which names the first cases.
 void check_topic_overlaps(const catalog::Snapshot& catalog,
                           std::vector<inspect::SecurityFinding>& findings);
 
