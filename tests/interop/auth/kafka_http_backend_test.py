@@ -2,7 +2,7 @@
 
 from http_backend_test import PASSWORD, PORT, answer, service, urls
 from kafka_client import FETCH, METADATA, KafkaClient, one_partition
-from logins import running
+from logins import connect, may, running
 from warren_cluster import wait_until
 
 ADDRESS = "127.0.0.1", PORT + 5000
@@ -39,7 +39,7 @@ def test_it_decides_about_each_stream_and_group_and_its_outage_is_no_denial() ->
         assert anna.produce("open", 1, [b"value"]) == 3
 
 
-def test_a_repeated_fetch_ends_with_its_permission() -> None:
+def test_a_repeated_fetch_and_the_use_of_the_exchange_end_with_their_permission() -> None:
     denied: set[str] = set()
 
     def decide(path: str, fields: dict[str, str]) -> tuple[int, str]:
@@ -48,13 +48,16 @@ def test_a_repeated_fetch_ends_with_its_permission() -> None:
     settings = {**urls(), "auth_backends.1": "http", "kafka.enabled": "true",
                 "kafka.listeners.tcp.default": f"{ADDRESS[0]}:{ADDRESS[1]}",
                 "warren.permission_cache.ttl_ms": 1000}
-    with (service(decide=decide), running(settings),
+    with (service(decide=decide), running(settings) as node,
+          connect(node, "anna", PASSWORD) as amqp,
           KafkaClient(ADDRESS).log_in("anna", PASSWORD) as anna):
         def error() -> int:
             response = anna.call(FETCH, 4, wait_ms=1, topics=one_partition("t", 0))
             return response.topics[0].partitions[0].error
 
-        anna.create_topic("t")
+        anna.create_topic("t", 20)
         wait_until(lambda: error() == 0)
+        assert may(amqp, "basic_publish", "t", "1", b"")
         denied.add("t-0")
+        wait_until(lambda: not may(amqp, "basic_publish", "t", "1", b""))
         wait_until(lambda: error() == TOPIC_DENIED)

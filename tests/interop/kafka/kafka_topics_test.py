@@ -323,6 +323,8 @@ def test_a_restart_and_a_backup_keep_ids_and_an_export_only_the_settings(tmp_pat
         admit("imported")
         new_ids, new_state = observed("imported")
         assert new_state == state and not set(new_ids) & set(ids)
+        for vhost in ("restored", "imported"):
+            assert api.get(f"exchanges/{vhost}/super")["arguments"]["x-kafka-topic"] is True
         exported["warren_topics"][0]["settings"]["retention.ms"] = "soon"
         assert api.ask("POST", "definitions/imported", exported).status == 400
     finally:

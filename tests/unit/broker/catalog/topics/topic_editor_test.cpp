@@ -8,6 +8,7 @@
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/catalog/super_streams/super_streams.h"
+#include "broker/catalog/topics/guarded_topics.h"
 #include "broker/catalog/topics/topic_description.h"
 #include "tests/unit/broker/catalog/fixture.h"
 
@@ -194,6 +195,14 @@ TEST_F(Topics, DeletingRemovesEverythingAndEndsTheId) {
   EXPECT_EQ(refusal(AlterTopic{"/", "t", id}), ReplyCode::not_found);
   ok(DeleteVhost{"/"});
   EXPECT_TRUE(now().topics().by_id.empty() && now().topics().streams.empty());
+}
+
+TEST_F(Topics, OnlyATopicThatIsCreatedAtLevel5IsGuarded) {
+  ok(CreateTopic{"/", "old"});
+  ok(RaiseLevel{guarded_topics_level});
+  ok(CreateTopic{"/", "new"});
+  EXPECT_FALSE(guarded_topic(now(), "/", "old"));
+  EXPECT_TRUE(guarded_topic(now(), "/", "new"));
 }
 
 TEST_F(Topics, ASettingWinsOverAPolicyWhichWinsOverTheDefault) {
