@@ -227,7 +227,10 @@ void fields(auto& a, Is<RecoveredGroup> auto& v) {
 }
 void fields(auto& a, Is<Recover> auto& v) {
   a(v.cluster_id, v.former_ids, v.survivors, v.groups);
-  a.added_later(v.time);
+  std::optional<Stamp> time;  // with a presence flag, as in DescribeNode
+  if (v.time) time = v.time;
+  a.added_later(time);
+  if constexpr (std::remove_reference_t<decltype(a)>::reading) v.time = time.value_or(Stamp());
 }
 void fields(auto& a, Is<EpochStart> auto& v) {
   a(v.epoch, v.offset);

@@ -43,7 +43,7 @@ class CatalogCommands {
 
   void operator()(auto&... values) { (fill(values), ...); }
   void added_later(auto& value) { fill(value); }
-  void added_later(Stamp& time_of_recovery) {
+  void added_later(std::optional<Stamp>& time_of_recovery) {
     if (!fuzz::Choices::is_compared_with_release()) fill(time_of_recovery);
   }
 

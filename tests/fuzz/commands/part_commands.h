@@ -75,6 +75,9 @@ inline kafka::GroupAction draw_group_action(Choices& draw, Term term, QueueId st
   const kafka::PartitionOffset offset{draw.one_of({0, 1, 9999}), stream,
                                       draw.one_of<std::int64_t>({INT64_MIN, -1, 0, INT64_MAX}),
                                       draw.one_of({-1, INT32_MAX}), draw.name()};
+#if __has_include("broker/catalog/topics/epoch_table.h")
+  if (!Choices::is_compared_with_release() && draw.one_in(16)) return Truncate{{{stream, 0}}};
+#endif
   if (draw.one_in(4)) return Sync{member, generation, {{draw.name(), "x"}, {draw.name(), ""}}};
   return draw.one_of<kafka::GroupAction>(
       {Leave{member}, Leave{{"", draw.name()}}, Commit{{{topic, {offset, offset}}}},

@@ -159,6 +159,7 @@ def test_an_unfinished_restore_keeps_clients_away(cluster, client, name, tmp_pat
     assert client.offer(name, 0, [b"refused"])[0] == epoch_end(client, name).error == NOT_LEADER
     offsets = client.call(OFFSET_FETCH, 1, group=name, topics=[{"name": name, "partitions": [0]}])
     assert offsets.topics[0].partitions[0].error == LOADING
+    assert f"unfinished restore, such as '{name}'" in str(cluster.http(1, "/api/warren/problems"))
     assert "Resuming" in restore(cluster, name, tmp_path)
     assert [one.value for one in client.read(name, 0, 0)] == [b"saved"]
 

@@ -4,11 +4,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "broker/catalog/topics/guarded_topics.h"
+#include "broker/catalog/topics/leader_epochs.h"
 #include "broker/protocols/kafka/monitoring/enabled_nodes.h"
 
 namespace warren::kafka {
@@ -74,15 +76,42 @@ std::optional<inspect::Problem> lost_partitions(const catalog::Topic& topic,
       .vhost = topic.vhost()};
 }
 
+// One for each restore.
+std::vector<inspect::Problem> locked_topics(
+    const catalog::Snapshot& catalog, const std::function<bool(const std::string&)>& sees_vhost) {
+  std::map<std::string, const catalog::RestoreLock*> first_locks;  // by journal
+  catalog.topics().epochs.locks.for_each([&](const catalog::RestoreLock& lock) {
+    if (!sees_vhost(lock.vhost)) return;
+    const catalog::RestoreLock*& first = first_locks[lock.journal];
+    if (first == nullptr || lock.name < first->name) first = &lock;
+  });
+  std::vector<inspect::Problem> problems;
+  problems.reserve(first_locks.size());
+  for (const auto& [journal, lock] : first_locks)
+    problems.push_back(
+        {.kind = "missing_partition",
+         .summary = fmt::format("Kafka's clients cannot use the topics of an unfinished restore, "
+                                "such as '{}' in vhost '{}'.",
+                                lock->name, lock->vhost),
+         .action = fmt::format(
+             "If it was interrupted, run the same 'warrenctl restore' again. To give up, add "
+             "--abandon, or send DELETE /api/warren/backup/restore/journals/{}.",
+             journal.substr(journal.rfind('/') + 1)),
+         .vhost = lock->vhost});
+  return problems;
+}
+
 }  // namespace
 
 std::vector<inspect::Problem> topic_problems(
     const catalog::Snapshot& catalog, const std::function<bool(const std::string&)>& sees_vhost) {
-  std::vector<inspect::Problem> problems;
-  if (catalog.topics().by_name.empty() || !is_enabled_on_any_node(catalog)) return problems;
+  if (!is_enabled_on_any_node(catalog)) return {};
+  std::vector<inspect::Problem> problems = locked_topics(catalog, sees_vhost);
+  if (catalog.topics().by_name.empty()) return problems;
   const std::set<QueueId> bound = bound_partitions(catalog);
   std::size_t count = 0;
   for (const catalog::Topic& topic : list_topics(catalog)) {
+    if (is_being_restored(catalog, topic.vhost(), topic.name())) continue;
     const bool is_guarded = guarded_topic(catalog, topic.vhost(), topic.name()).has_value();
     auto problem = topic.is_super_stream() ? lost_partitions(topic, is_guarded ? &bound : nullptr)
                                            : lost_exchange(topic);

@@ -39,7 +39,8 @@ void answer_elections(const Call<ElectLeadersRequest>& call,
   ElectLeadersResponse response;
   for (const PartitionAccess& one : checked) {
     ErrorCode error = one.error;
-    if (error == ErrorCode::none) error = ErrorCode::election_not_needed;
+    if (error == ErrorCode::none || error == ErrorCode::coordinator_load_in_progress)
+      error = ErrorCode::election_not_needed;
     if (error == ErrorCode::coordinator_not_available) error = ErrorCode::request_timed_out;
     if (response.topics.empty() || response.topics.back().name.data() != one.topic.data())
       response.topics.push_back({one.topic});
