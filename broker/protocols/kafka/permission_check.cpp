@@ -38,7 +38,9 @@ bool monitors_vhost(const ConnectionContext& context) {
   const catalog::Snapshot& catalog = context.catalog();
   if (user.verified_at && !catalog::is_same_user(catalog, user.name, *user.verified_at))
     return false;
-  if (user.authorizer) return user.has_tag("monitoring");
+  if (user.authorizer)
+    return user.has_tag("monitoring") &&
+           context.client.login().permissions().external()->allows({context.vhost()});
   const catalog::UserInfo* stored = catalog.user(user.name);
   return stored != nullptr && std::ranges::count(stored->tags, "monitoring") != 0 &&
          catalog.permission(user.name, context.vhost()) != nullptr;

@@ -61,3 +61,23 @@ def test_a_repeated_fetch_and_the_use_of_the_exchange_end_with_their_permission(
         denied.add("t-0")
         wait_until(lambda: not may(amqp, "basic_publish", "t", "1", b""))
         wait_until(lambda: error() == TOPIC_DENIED)
+
+
+def test_a_monitoring_user_sees_topics_only_while_it_has_the_vhost() -> None:
+    denied: set[str] = set()
+
+    def decide(path: str, _: dict[str, str]) -> tuple[int, str]:
+        kind = path.rpartition("/")[2]
+        return 200, "deny" if kind in denied else "allow monitoring" if kind == "user" else "allow"
+
+    settings = {**urls(), "auth_backends.1": "http", "kafka.enabled": "true",
+                "kafka.listeners.tcp.default": f"{ADDRESS[0]}:{ADDRESS[1]}",
+                "warren.permission_cache.ttl_ms": 1000}
+    with service(decide=decide), running(settings):
+        with KafkaClient(ADDRESS).log_in("owner", PASSWORD) as owner:
+            owner.create_topic("t")
+        denied.add("resource")
+        with KafkaClient(ADDRESS).log_in("anna", PASSWORD) as anna:
+            assert anna.call(METADATA, 1, topics=None).topics
+            denied.add("vhost")
+            wait_until(lambda: not anna.call(METADATA, 1, topics=None).topics)

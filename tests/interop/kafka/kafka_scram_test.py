@@ -120,6 +120,15 @@ def test_a_login_must_be_repeated_if_the_password_is_set_between_its_rounds(api,
         login.finish("first")
 
 
+def test_the_keys_of_a_password_that_is_set_again_survive_the_next_import(api, user, accepts):
+    hashed = {"password_hash": exported(api, user)["password_hash"], "tags": ""}
+    set_password(api, user, "second")
+    api.do("PUT", f"users/{user}", hashed)
+    set_password(api, user, "first")
+    api.do("PUT", f"users/{user}", hashed)
+    assert accepts("first")
+
+
 def test_commands_keep_replace_and_erase_the_keys(cluster, api, user, accepts):
     cluster.ctl(2, "set_user_tags", user, "monitoring")
     assert accepts("first")

@@ -92,7 +92,7 @@ def test_the_nodes_behind_one_address_are_one_broker():
     def is_one_broker():
         answer = metadata()
         return [one.id for one in answer.brokers] == [answer.controller] == [1] and all(
-            part.leader == 1 and 1 in part.in_sync and len(set(part.replicas)) == 2
+            part.leader == 1 and 1 in part.in_sync and len(set(part.in_sync)) == 2
             for part in answer.topics[0].partitions)
 
     def is_closed(client):
@@ -115,8 +115,12 @@ def test_the_nodes_behind_one_address_are_one_broker():
                 {"type": 4, "name": broker, "keys": ["node.id", "inter.broker.protocol.version"]}
                 for broker in "19"]).resources
             assert ([one.value for one in own.configs], other.error) == (["3.9-IV0", "1"], 42)
+            assert create(client, "all").error == extend(client, "all", 2, [1]) == 0
+            assert list(map(len, replicas_of(client, "all"))) == [3, 3]
+            create(client, "pair", assignments=[{"partition": 0, "brokers": [2, 3]}])
+            assert len(replicas_of(client, "pair")[0]) == 2
             cluster.kill(1)
-            wait_until(lambda: any(part.offline for part in metadata().topics[0].partitions))
+            wait_until(lambda: describe(client, "all").partitions[0].offline)
             wait_until(is_one_broker)
             cluster.kill(2)
             wait_until(lambda: is_closed(client))

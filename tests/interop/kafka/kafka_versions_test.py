@@ -106,7 +106,8 @@ def ask(apis, client, topic):
 
 def test_each_served_request_is_answered_in_every_version(apis, ask, client, topic):
     served = {one.key: one for one in client.call(API_VERSIONS, 0).apis}
-    special = {"Fetch": {"TopicId": describe(client, topic).id},
+    special = {"AlterPartitionReassignments": {"Replicas": [3, 2, 1]},
+               "Fetch": {"TopicId": describe(client, topic).id},
                "DeleteTopics": {"Name": f"{topic}.absent"},
                "DeleteGroups": {"Name": f"{topic}.absent"}}
     assert all(apis[name][0].key in served for name in (
@@ -119,6 +120,13 @@ def test_each_served_request_is_answered_in_every_version(apis, ask, client, top
         for version in versions:
             errors = all_named("ErrorCode", ask(name, version, **special.get(name, {})))
             assert max(errors, key=abs) == ERRORS.get(name, 0), (name, version)
+
+
+def test_a_reassignment_changes_only_the_reported_factor(ask, client, topic):
+    for replicas, error, factor in [([1], 0, 1), ([2], 39, 1), ([1, 2, 3, 4], 39, 1), (None, 85, 1),
+                                    ([1, 2, 3], 0, 3)]:
+        answer = ask("AlterPartitionReassignments", 0, Replicas=replicas)
+        assert (all_named("ErrorCode", answer), client.factor_of(topic)) == ([0, error], factor)
 
 
 def test_the_oldest_commits_are_stored(ask):

@@ -105,6 +105,17 @@ std::string scram_keys_for(const catalog::PutUser& put, const json::object& memb
   return auth::scram_keys_of(user, auth::ScramHash::sha256) ? user.scram_keys : "";
 }
 
+// A password that is only set again for SCRAM keeps its hash. The next import of that hash would
+// otherwise count as a change, and erase the keys.
+void keep_imported_hash(const catalog::Snapshot& catalog, const std::string& password,
+                        catalog::PutUser& user) {
+  const catalog::UserInfo* known = catalog.user(user.name);
+  if (known != nullptr && known->scram_keys.empty() && catalog.allows(catalog::scram_level) &&
+      known->hashing_algorithm == user.hashing_algorithm &&
+      auth::verify_password(password, known->password_hash, known->hashing_algorithm))
+    user.password_hash = known->password_hash;
+}
+
 // Users without a password also wait for the other thread, so that an import keeps its order.
 // REQUIRES: the references outlive the coroutine.
 awaitable<Response> store_with_scram_keys(Context& context, const Request& request,
@@ -177,6 +188,7 @@ awaitable<Response> put_user(Context& context, Request request) {
       co_return bad_request("password and password_hash cannot be given together");
     user.password_hash = auth::hash_password(password);
     user.hashing_algorithm = auth::sha256_algorithm;
+    if (const auto now = context.catalog()) keep_imported_hash(*now, password, user);
   }
   if (members->contains("password") && json_util::text_at(*members, "password_hash").empty()) {
     const std::string problem = config::password_problem(context.settings.auth.password_rules,

@@ -71,27 +71,6 @@ void handle(const Call<ListPartitionReassignmentsRequest>& call) {
   call.answer({});
 }
 
-// If this request were not advertised, Terraform would change a replication factor by deleting the
-// topic.
-void handle(const Call<AlterPartitionReassignmentsRequest>& call) {
-  if (!admits_partitions_of(call.context(), call.request().topics)) return;
-  AlterPartitionReassignmentsResponse response;
-  for (const auto& topic : call.request().topics) {
-    response.topics.push_back({topic.name});
-    for (const auto& partition : topic.partitions) {
-      if (partition.replicas) response.error = ErrorCode::invalid_replica_assignment;
-      response.topics.back().partitions.push_back(
-          {partition.index,
-           partition.replicas ? response.error : ErrorCode::no_reassignment_in_progress});
-    }
-  }
-  if (response.error != ErrorCode::none)
-    response.message =
-        "Warren places replicas itself, and each partition has as many as its queue group: keep "
-        "the topic's assignment and replication factor";
-  call.answer(response);
-}
-
 // Each Raft group returns to its preferred leader by itself.
 void handle(const Call<ElectLeadersRequest>& call) {
   const auto& topics = call.request().topics;

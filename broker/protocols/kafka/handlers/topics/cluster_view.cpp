@@ -82,6 +82,8 @@ void ClusterView::show_as_requested(MetadataResponse::Partition& partition, std:
     if (is_omitted(partition.leader)) partition.leader = *stand_in;
   } else if (factor < replicas.size()) {
     const bool has_leader = !is_omitted(partition.leader);
+    std::ranges::stable_partition(replicas,
+                                  [this](std::int32_t id) { return responds(node_of_broker(id)); });
     replicas.resize(factor);
     if (has_leader && is_omitted(partition.leader)) replicas.back() = partition.leader;
   }
@@ -89,7 +91,7 @@ void ClusterView::show_as_requested(MetadataResponse::Partition& partition, std:
   std::erase_if(partition.offline_replicas, is_omitted);
   const std::int32_t node =
       std::exchange(partition.leader, brokers_.announced_id(partition.leader));
-  if (is_assigned || node == partition.leader) return;
+  if (node == partition.leader || (is_assigned && !is_omitted(partition.leader))) return;
   // The two ids change places, so that the leader remains a replica that is in sync.
   for (auto* ids : {&replicas, &partition.in_sync_replicas, &partition.offline_replicas})
     for (std::int32_t& id : *ids)

@@ -1,4 +1,4 @@
-// Handles CreateTopics, CreatePartitions, DeleteTopics, AlterConfigs and IncrementalAlterConfigs.
+// Handles the requests that create, change and delete topics.
 #include <cstddef>
 #include <functional>
 #include <map>
@@ -130,6 +130,25 @@ void handle(const Call<CreatePartitionsRequest>& call) {
   CreatePartitionsRequest& request = call.request();
   change_topics(call, plan_each(call.context(), request.topics, item_name, &TopicPlanner::extend),
                 request.only_validates, answer);
+}
+
+// Without this request, Terraform would change a replication factor by deleting the topic.
+void handle(const Call<AlterPartitionReassignmentsRequest>& call) {
+  const auto answer = [call](const std::vector<TopicChange>& changes) {
+    AlterPartitionReassignmentsResponse response;
+    for (std::size_t i = 0; i < changes.size(); ++i) {
+      const auto& asked = call.request().topics[i];
+      auto& outcomes = response.topics.emplace_back(asked.name).partitions;
+      const ErrorCode error = error_of(changes[i]).code;
+      for (const auto& partition : asked.partitions)
+        outcomes.push_back({partition.index, error});
+      if (!changes[i] && !outcomes.empty()) outcomes.front().message = changes[i].error().message;
+    }
+    call.answer(response);
+  };
+  change_topics(
+      call, plan_each(call.context(), call.request().topics, item_name, &TopicPlanner::reassign),
+      false, answer);
 }
 
 void handle(const Call<DeleteTopicsRequest>& call) {

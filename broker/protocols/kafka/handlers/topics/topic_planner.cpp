@@ -148,6 +148,13 @@ void TopicPlanner::alter(std::string_view name, std::span<const ConfigEdit> edit
   plan_.changes.emplace_back(alteration(*topic, edits, is_incremental));
 }
 
+void TopicPlanner::reassign(const AlterPartitionReassignmentsRequest::Topic& wanted) {
+  const std::optional<catalog::Topic> topic = find_or_refuse(wanted.name);
+  if (!topic) return;
+  plan_.access.add_change(*topic);
+  plan_.changes.emplace_back(factor_change(*topic, wanted));
+}
+
 void TopicPlanner::remove(const DeleteTopicsRequest::Topic& wanted) {
   const catalog::TopicId id{wanted.id.high, wanted.id.low};
   if (static_cast<bool>(id) == wanted.name.has_value())
@@ -287,6 +294,35 @@ auto TopicPlanner::alteration(const catalog::Topic& topic, std::span<const Confi
   return command;
 }
 
+// Nothing moves, so a request that is meant to empty a broker must not succeed.
+auto TopicPlanner::factor_change(const catalog::Topic& topic,
+                                 const AlterPartitionReassignmentsRequest::Topic& wanted) const
+    -> Planned<catalog::AlterTopic> {
+  std::set<std::int32_t> named;
+  std::set<std::size_t> sizes;
+  for (const auto& [index, replicas] : wanted.partitions) {
+    if (!replicas)
+      return refused_change(ErrorCode::no_reassignment_in_progress, "no reassignment is running");
+    if (index >= 0 && std::cmp_less(index, topic.partition_count())) named.insert(index);
+    sizes.insert(replicas->size());
+  }
+  const auto factor = static_cast<std::uint32_t>(sizes.size() == 1 ? *sizes.begin() : 0);
+  if (named.size() != topic.partition_count() || named.size() != wanted.partitions.size() ||
+      factor == 0 || factor > replication_factor_ ||
+      factor == catalog::reported_factor(topic.definition(), replication_factor_))
+    return invalid_assignment(
+        fmt::format("Warren places replicas itself: you can only give all partitions another "
+                    "replication factor, of at most {}",
+                    replication_factor_));
+  if (!catalog_.allows(catalog::later_settings_level))
+    return invalid_assignment("changing a replication factor needs a finalized upgrade");
+  return catalog::AlterTopic{vhost_,
+                             topic.name(),
+                             topic.id(),
+                             {catalog::factor_setting(factor)},
+                             {catalog::assignment_setting({}).name}};
+}
+
 auto TopicPlanner::check_settings(std::span<const catalog::TopicSetting> settings) const
     -> Planned<void> {
   if (auto valid = catalog::check_topic_settings(settings, defaults_.quorum); !valid)
@@ -357,7 +393,9 @@ std::vector<catalog::TopicSetting> TopicPlanner::replica_settings(
 
 // REQUIRES: the topic's extension is the next change of the plan.
 void TopicPlanner::follow_with_assignment(const catalog::Topic& topic, const Replicas& added) {
-  if (added.empty() || !catalog_.allows(catalog::later_settings_level)) return;
+  if (added.empty() || !catalog_.allows(catalog::later_settings_level) ||
+      added.front().size() != catalog::reported_factor(topic.definition(), replication_factor_))
+    return;
   catalog::ReplicaAssignment existing = catalog::requested_assignment(topic.definition());
   existing.resize(topic.partition_count());
   plan_.follow_ups[plan_.changes.size()] = {
