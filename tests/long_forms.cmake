@@ -74,6 +74,7 @@ warren_test(shared_machine_long SCRIPT cluster/shared_machine.py --connections 1
 warren_test(screenshots SCRIPT web/screenshots.py ${CMAKE_BINARY_DIR}/screenshots SHARDS scale)
 
 warren_long_forms(streams interop/stream_protocol/leader_kills_long.py
+  interop/kafka/kafka_move_long.py
   interop/stream_protocol/consumer_faults_long.py interop/kafka/leader_kills_long.py
   interop/kafka/group_faults_long.py interop/kafka/applications_long.py
   interop/kafka/java_tools_long.py)

@@ -168,6 +168,7 @@ constexpr OptionHelp option_helps[] = {
     {"--to-vhost", "Restore into this virtual host"},
     {"--topic", "Only this topic (default: all in which the group has offsets)"},
     {"--topic", "Restore only this topic, with its settings and its groups' offsets", "restore"},
+    {"--topics", "Migrate only the Kafka topics whose names match this regular expression"},
     {"--tracking", "Show the stored offsets and the publishers' sequences instead"},
     {"--unit", "days, weeks (default), months or years", "check_certificate_expiration"},
     {"--unit", "The unit in which sizes are shown"},

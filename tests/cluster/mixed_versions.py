@@ -98,6 +98,8 @@ class Upgrade:
             self.check_new_policy_key_is_refused(new[0])
             self.check_order_key_is_refused(new[0])
             self.check_search_is_refused(new[0])
+        if released.LEVEL < 5:
+            self.check_kafka_migration_is_refused(new[0])
         if released.LEVEL >= 3:
             self.check_amqp10_works(new[0])
             self.check_jms(new[0])
@@ -130,6 +132,12 @@ class Upgrade:
                          {"durable": True, "arguments": {"x-order-key": "routing-key"}})
         if answer.status != 400 or "needs feature level 4" not in str(answer.body):
             self.broken.append(f"x-order-key was not refused: {answer}")
+
+    def check_kafka_migration_is_refused(self, node):
+        api = management.Management(self.cluster.port(node) + warren_cluster.HTTP_OFFSET)
+        answer = api.ask("GET", "warren/kafka/migration/%2F")
+        if answer.status != 400 or "feature level is too low" not in str(answer.body):
+            self.broken.append(f"a migration from Kafka was not refused: {answer}")
 
     def check_search_is_refused(self, node):
         api = management.Management(self.cluster.port(node) + warren_cluster.HTTP_OFFSET)

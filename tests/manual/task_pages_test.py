@@ -42,6 +42,7 @@ COVERED_ELSEWHERE = {
     "start/getting-started.md": ["manual/python_examples_test.py"],
     "start/other-languages.md": ["manual/other_languages_test.py"],
     "develop/clients.md": ["manual/other_languages_test.py"],
+    "migrate/kafka.md": ["interop/kafka/kafka_move_test.py"],
     "develop/kafka.md": ["interop/kafka/kafka_connection_test.py"],
     "develop/mqtt.md": ["interop/mqtt/mqtt_connection_test.py"],
     "develop/stomp.md": ["interop/stomp/stomp_connection_test.py"],

@@ -58,7 +58,8 @@ def run_tool(name: str, *arguments: object) -> str:
 class ApacheKafka:
     """Each node is a broker and a controller, with the heap of Kafka's start script."""
 
-    def __init__(self) -> None:
+    def __init__(self, nodes: Sequence[int] = NODES) -> None:
+        self.nodes = nodes
         self.base_port = reserve_ports()
         self.data = pathlib.Path(tempfile.mkdtemp(prefix="warren-test-kafka-"))
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
@@ -67,7 +68,7 @@ class ApacheKafka:
         return f"127.0.0.1:{self.base_port + node + (10 if is_controller else 0)}"
 
     def bootstrap_servers(self) -> str:
-        return ",".join(map(self.address, NODES))
+        return ",".join(map(self.address, self.nodes))
 
     def settings_of(self, node: int) -> dict[str, object]:
         return {
@@ -76,7 +77,8 @@ class ApacheKafka:
             "listeners": f"PLAINTEXT://{self.address(node)},"
                          f"CONTROLLER://{self.address(node, True)}",
             "controller.listener.names": "CONTROLLER",
-            "controller.quorum.voters": ",".join(f"{n}@{self.address(n, True)}" for n in NODES),
+            "controller.quorum.voters": ",".join(f"{n}@{self.address(n, True)}"
+                                                 for n in self.nodes),
             "log.dirs": self.data / f"node{node}",
             "min.insync.replicas": 2,
             "initial.broker.registration.timeout.ms": 300_000,
@@ -84,7 +86,7 @@ class ApacheKafka:
         }
 
     def start(self) -> Self:
-        for node in NODES:
+        for node in self.nodes:
             settings = self.data / f"node{node}.properties"
             settings.write_text("".join(f"{key}={value}\n"
                                         for key, value in self.settings_of(node).items()))

@@ -71,15 +71,12 @@ class Place:
         return got
 
 
-class Mover:
+class MoveCommand:
     """A running `warrenctl move_from`."""
 
-    def __init__(self, source: Place, destination: Place, *options: str, uri: str = "",
-                 http: str = "") -> None:
-        """`uri` and `http` replace the source's addresses."""
+    def __init__(self, node: str, *arguments: str) -> None:
         self.process = subprocess.Popen(
-            [str(CTL), "--node", f"127.0.0.1:{destination.http}", "move_from", uri or source.uri,
-             "--http", http or f"http://127.0.0.1:{source.http}", *options],
+            [str(CTL), "--node", node, "move_from", *arguments],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.output = ""
         self.reader = threading.Thread(target=self.listen)
@@ -107,6 +104,14 @@ class Mover:
 
     def succeeds(self, timeout: float = 120) -> None:
         assert self.end(timeout) == 0, self.output
+
+
+class Mover(MoveCommand):
+    def __init__(self, source: Place, destination: Place, *options: str, uri: str = "",
+                 http: str = "") -> None:
+        """`uri` and `http` replace the source's addresses."""
+        super().__init__(f"127.0.0.1:{destination.http}", uri or source.uri,
+                         "--http", http or f"http://127.0.0.1:{source.http}", *options)
 
 
 class House:

@@ -16,7 +16,9 @@
 #include "broker/base/printable.h"
 #include "broker/config/sources/secret_files.h"
 #include "broker/ctl/commands/move_folder.h"
+#include "broker/ctl/kafka/kafka_source.h"
 #include "broker/ctl/options.h"
+#include "broker/migration/kafka/migrate_kafka.h"
 #include "broker/migration/migrate.h"
 #include "broker/migration/mqtt/retained_copy.h"
 
@@ -108,16 +110,19 @@ std::string prefix_of(const amqp_client::Uri& url) {
 // The progress bar. On a terminal it redraws one line; otherwise it prints a line every 2 seconds.
 class Bar {
  public:
+  explicit Bar(const char* unit) : unit_(unit) {}
+
   void draw(const migration::Progress& progress) {
+    if (progress.moved == 0) return;
     if (progress.moved == shown_ || (!is_terminal_ && Clock::now() < next_line_)) return;
     shown_ = progress.moved;
     next_line_ = Clock::now() + std::chrono::seconds(2);
     constexpr std::uint64_t width = 30;
     const std::uint64_t all = progress.moved + progress.waiting;
     print_if_possible(stdout,
-                      fmt::format("{}[{:<{}}] {:3}%  {} of {} messages{}", is_terminal_ ? "\r" : "",
+                      fmt::format("{}[{:<{}}] {:3}%  {} of {} {}{}", is_terminal_ ? "\r" : "",
                                   std::string(width * progress.moved / all, '#'), width,
-                                  100 * progress.moved / all, progress.moved, all,
+                                  100 * progress.moved / all, progress.moved, all, unit_,
                                   is_terminal_ ? "\033[K" : "\n"));
   }
 
@@ -127,6 +132,7 @@ class Bar {
   }
 
  private:
+  const char* const unit_;
   const bool is_terminal_ = isatty(STDOUT_FILENO) != 0;
   std::uint64_t shown_ = 0;
   Clock::time_point next_line_;
@@ -180,16 +186,13 @@ Outcome<std::vector<std::string>> retained_topics_of(const Options& options) {
   return topics;
 }
 
-Outcome<migration::Plan> plan_of(const Options& options) {
+Outcome<migration::Plan> plan_of(const Options& options, std::chrono::seconds grace) {
   const Target& destination = options.target;
   const std::int64_t window = options.number("--window", 1000);
   if (window < 1 || window > 65535) return shovel::fault("--window must be between 1 and 65535");
   const std::int64_t stream_port = options.number("--stream-port", 0);
   if (options.value("--stream-port") && (stream_port < 1 || stream_port > 65535))
     return shovel::fault("--stream-port must be between 1 and 65535");
-  const std::int64_t grace_s = options.number("--grace", usual_grace_s);
-  if (grace_s < 0 || grace_s > 86400)
-    return shovel::fault("--grace must be between 0 and 86400 seconds");
   Outcome<amqp_client::Uri> from =
       amqp_client::parse_uri(amqp_client::with_escaped_password(options.argument(0)));
   if (!from) return shovel::fault("the source: {}", from.error());
@@ -231,17 +234,16 @@ Outcome<migration::Plan> plan_of(const Options& options) {
                          .stream_port = static_cast<std::uint16_t>(stream_port),
                          .retained_topics = *std::move(topics),
                          .waits = !options.has("--no-wait"),
-                         .reconnect_grace = std::chrono::seconds(grace_s),
+                         .reconnect_grace = grace,
                          .is_dry_run = options.has("--dry-run"),
                          .is_forced = options.has("--force"),
                          .allows_degraded = options.has("--allow-degraded"),
                          .save_to = std::move(save_to)};
 }
 
-int move_from(const Options& options) {
-  Outcome<migration::Plan> plan = plan_of(options);
+template <typename Plan>
+int run_migration(const Options& options, Outcome<Plan> plan, auto migrate, Bar bar) {
   if (!plan) return report_usage(plan.error());
-  Bar bar;
   plan->inform = [&](const std::string& text) { bar.line(stdout, text); };
   plan->warn = [&](const std::string& text) { bar.line(stderr, "Warning: " + text); };
   bool is_stopping = false;
@@ -252,7 +254,7 @@ int move_from(const Options& options) {
     return !is_stopping;
   };
   if (!plan->is_dry_run) stop_on_signals();
-  const Outcome<migration::Completion> moved = migration::migrate(*std::move(plan));
+  const Outcome<migration::Completion> moved = migrate(*std::move(plan));
   if (moved && *moved != migration::Completion::stopped)
     return *moved == migration::Completion::all ? exit_ok : exit_data;
   bar.line(stderr, moved ? "Stopped." : "Error:");
@@ -263,18 +265,35 @@ int move_from(const Options& options) {
   return moved ? exit_timeout : exit_unavailable;
 }
 
+int move_from(const Options& options) {
+  const std::int64_t grace_s = options.number("--grace", usual_grace_s);
+  if (grace_s < 0 || grace_s > 86400)
+    return report_usage("--grace must be between 0 and 86400 seconds");
+  const std::chrono::seconds grace(grace_s);
+  if (options.argument(0).starts_with("kafka"))
+    return run_migration(options,
+                         kafka_plan_of(options, api_at("destination", options.target), grace),
+                         migration::migrate_kafka, Bar("offsets"));
+  if (options.value("--topics")) return report_usage("--topics needs a kafka:// source");
+  return run_migration(options, plan_of(options, grace), migration::migrate, Bar("messages"));
+}
+
 constexpr Command move_from_table[] = {
     {"move_from",
-     Help("Migrates definitions and messages from a running RabbitMQ or Warren",
+     Help("Migrates definitions and messages from a running RabbitMQ, Kafka or Warren",
           "amqp://admin:secret@old-broker:5672",
           "URI is the source's AMQP address, with the login of an administrator. If it ends in "
           "/VHOST, only that virtual host is migrated. The destination is the node that this "
           "command connects to. Point the clients at the destination when the command asks you to. "
           "If it is interrupted, run it again to resume. For a source with TLS, write "
-          "amqps://USER:PASSWORD@HOST?cacertfile=FILE; --cacertfile is for the destination."),
+          "amqps://USER:PASSWORD@HOST?cacertfile=FILE; --cacertfile is for the destination. "
+          "For Kafka, write kafka://HOST:PORT, or with TLS and a login "
+          "kafkas://USER:PASSWORD@HOST:PORT?sasl=MECHANISM instead. Its topics go into the virtual "
+          "host of --vhost."),
      "[--http URL] [--to URI] [--window N] [--grace N] [--whole-ttl] [--no-wait] "
      "[--read-as PROTOCOL] [--mqtt URI] [--retained-topics FILE] [--stream-port PORT] "
-     "[--source-password-file FILE] [--dry-run] [--force] [--allow-degraded] [--save-to DIR] URI",
+     "[--source-password-file FILE] [--dry-run] [--force] [--allow-degraded] [--save-to DIR] "
+     "[--topics PATTERN] URI",
      1, 1, move_from},
 };
 

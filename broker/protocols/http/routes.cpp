@@ -80,6 +80,7 @@ constexpr std::array route_tables{
     &restore_topic_routes,
     &restore_tracking_routes,
     &stream_row_routes,
+    &kafka_migration_routes,
     &export_routes,
     &import_routes,
 };

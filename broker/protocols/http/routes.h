@@ -135,6 +135,7 @@ std::span<const Route> restore_state_routes();
 std::span<const Route> restore_topic_routes();
 std::span<const Route> restore_tracking_routes();
 std::span<const Route> stream_row_routes();
+std::span<const Route> kafka_migration_routes();
 
 // definitions/
 std::span<const Route> export_routes();

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "broker/catalog/topics/leader_epochs.h"
+#include "broker/catalog/topics/migration_marks.h"
+#include "broker/catalog/topics/topic_settings.h"
 #include "broker/log/producers.h"
 #include "broker/records/kafka/batch_head.h"
 #include "broker/service/log/converter.h"
@@ -48,6 +50,17 @@ bool is_withheld(const catalog::Snapshot& catalog, QueueId id) {
   return stream != nullptr && catalog::awaits_epoch(catalog, *stream);
 }
 
+bool is_migrating(const catalog::Snapshot& catalog, QueueId id) {
+  const catalog::QueueInfo* stream = catalog.queue(id);
+  return stream != nullptr && stream->topic && catalog::is_being_copied(stream->topic->definition);
+}
+
+// Clients retry it, so a producer that is switched a little early loses nothing.
+ProduceError migrating_error() {
+  return {ErrorCode::not_enough_replicas,
+          "the topic is being copied from Kafka; run 'warrenctl move_from' to its end"};
+}
+
 }  // namespace
 
 ProduceQueue::ProduceQueue(ConnectionContext& context)
@@ -81,7 +94,10 @@ void ProduceQueue::add(std::shared_ptr<PendingProduce> request, const Verdicts& 
     if (verdicts[i] != Verdict::allowed)
       request->hide_missing(i - writes.size(), permission_error(verdicts[i]));
   for (std::size_t i = 0; i < writes.size(); ++i)
-    if (verdicts[i] != Verdict::allowed) fail(*request, writes[i], permission_error(verdicts[i]));
+    if (verdicts[i] != Verdict::allowed)
+      fail(*request, writes[i], permission_error(verdicts[i]));
+    else if (is_migrating(client_.context().catalog(), writes[i].target.stream))
+      fail(*request, writes[i], migrating_error());
   request->answer_if_decided();
   if (!request->is_decided() && !client_.context().alarm().empty()) client_.on_publish_in_alarm();
   requests_.push_back(std::move(request));

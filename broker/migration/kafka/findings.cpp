@@ -1,0 +1,52 @@
+#include "broker/migration/kafka/findings.h"
+
+#include <fmt/format.h>
+
+#include "broker/migration/kafka/source_survey.h"
+
+namespace warren::migration {
+
+void KafkaFindings::note(const std::string& text) {
+  if (notes_.insert(text).second) plan_.warn(text);
+}
+
+void KafkaFindings::add_problem(const std::string& text) {
+  if (problems_.insert(text).second) plan_.warn(text);
+}
+
+void KafkaFindings::add_degradation(const std::string& text) {
+  plan_.allows_degraded ? note(text) : add_problem(text + " --allow-degraded accepts this.");
+}
+
+void KafkaFindings::add_topic_failure(const std::string& topic, const std::string& reason) {
+  add_problem(fmt::format("Topic '{}' is not migrated: {}.", topic, reason));
+}
+
+void KafkaFindings::add_group_failure(const std::string& group, const std::string& reason) {
+  add_problem(fmt::format("Group '{}' is not migrated: {}.", group, reason));
+}
+
+void KafkaFindings::add(const TopicCopies& topics, const SourceGroups& groups) {
+  for (const auto& [name, topic] : topics)
+    if (!topic.failure.empty()) add_topic_failure(name, topic.failure);
+  for (const auto& [name, group] : groups)
+    if (!group.failure.empty()) add_group_failure(name, group.failure);
+}
+
+void KafkaFindings::add(const SourceInventory& inventory) {
+  for (const std::string& name : inventory.hidden_topics)
+    add_topic_failure(name, unreadable_topic);
+  if (!inventory.is_complete)
+    add_degradation(
+        "ACLs may hide topics and groups, and sizes, users and ACLs cannot be listed: the user "
+        "needs Kafka's permission Describe on the cluster.");
+}
+
+void KafkaFindings::add(const TopicCopy& topic, const TopicDestination::Definition& definition) {
+  for (const std::string& text : definition.notes)
+    note(fmt::format("Topic '{}': {}.", topic.name, text));
+  for (const std::string& text : definition.omitted_settings)
+    add_degradation(fmt::format("A setting of topic '{}' is not copied: {}.", topic.name, text));
+}
+
+}  // namespace warren::migration

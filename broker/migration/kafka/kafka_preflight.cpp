@@ -1,0 +1,123 @@
+#include "broker/migration/kafka/kafka_preflight.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/migration/kafka/source_inventory.h"
+#include "broker/migration/kafka/topic_destination.h"
+
+namespace warren::migration {
+
+namespace {
+
+struct NeededRoom {
+  std::uint64_t bytes = 0, queues = 0;
+};
+
+std::vector<std::string> shortages_of(const KafkaPlan& plan, const json::value& status,
+                                      NeededRoom needed) {
+  std::vector<std::string> shortages;
+  if (const auto free = count_at(status, "free_queues"); free && needed.queues > *free)
+    shortages.push_back(fmt::format("The partitions need {} queues, but max-queues leaves {}.",
+                                    needed.queues, *free));
+  const json::value limits = plan.destination.get("warren/storage-limits").value_or(nullptr);
+  for (const json::value& row : items_of(limits)) {
+    const std::uint64_t limit = count_at(row, "max_stored_bytes").value_or(UINT64_MAX);
+    const std::uint64_t free = limit - std::min(limit, count_at(row, "stored_bytes").value_or(0));
+    if (text_at(row, "vhost") == plan.vhost && needed.bytes > free)
+      shortages.push_back(fmt::format("The topics need {} bytes, but max-stored-bytes leaves {}.",
+                                      needed.bytes, free));
+  }
+  const json::array nodes = items_of(plan.destination.get("nodes").value_or(nullptr));
+  for (const json::value& node : nodes) {
+    const std::uint64_t share =
+        needed.bytes * count_at(status, "replicas").value_or(1) / nodes.size();
+    const std::uint64_t free = count_at(node, "disk_free").value_or(UINT64_MAX);
+    const std::uint64_t usable =
+        free - std::min(free, count_at(node, "disk_free_limit").value_or(0));
+    if (share > usable)
+      shortages.push_back(
+          fmt::format("Node {} needs about {} bytes of disk, but has {} above its disk_free_limit.",
+                      text_at(node, "name"), share, usable));
+  }
+  return shortages;
+}
+
+std::uint64_t bytes_already_copied(const KafkaPlan& plan, const TopicCopy& topic) {
+  const auto listed = plan.destination.get(
+      fmt::format("warren/kafka/topics/{}/{}", escaped(plan.vhost), escaped(topic.name)));
+  return listed ? count_at(*listed, "bytes").value_or(0) : 0;
+}
+
+void show_omissions(const KafkaPlan& plan, const SourceInventory& inventory) {
+  plan.inform("Kafka is only read. The command can be killed and run again at any time.");
+  plan.inform("Warren refuses producers of these topics until the migration is done.");
+  plan.inform(
+      "Users, ACLs and quotas are not copied. Create users and permissions in Warren, also for "
+      "the logins that Kafka cannot list: those without SCRAM.");
+  for (const std::string& user : inventory.users)
+    plan.inform(fmt::format("  User '{}'", user));
+  for (const std::string& acl : inventory.acls)
+    plan.inform("  ACL: " + acl);
+}
+
+}  // namespace
+
+Outcome<bool> show_kafka_plan(const KafkaPlan& plan, KafkaClient& client, TopicCopies& topics,
+                              const SourceGroups& groups, KafkaFindings& findings) {
+  const TopicDestination destination(plan);
+  const Outcome<json::value> status = destination.status();
+  if (!status) return std::unexpected(status.error());
+  Outcome<SourceInventory> inventory = take_source_inventory(client, plan, topics);
+  if (!inventory) return std::unexpected(inventory.error());
+  std::map<std::string, TopicDestination::Definition> definitions;
+  for (TopicCopy& topic : viable(topics)) {
+    auto definition = destination.define(topic, true);
+    if (!definition) return std::unexpected(definition.error());
+    definitions[topic.name] = *std::move(definition);
+  }
+
+  plan.inform(fmt::format("Plan: copy from Kafka at {}:{} into vhost '{}'", plan.from.host,
+                          plan.from.port, plan.vhost));
+  NeededRoom needed;
+  for (const TopicCopy& topic : viable(topics)) {
+    const TopicDestination::Definition& definition = definitions[topic.name];
+    const std::uint64_t partitions = topic.partitions.size();
+    std::uint64_t offsets = 0, bytes = 0;
+    for (const PartitionCopy& partition : topic.partitions) {
+      offsets += partition.end - std::min(partition.end, partition.start);
+      bytes += inventory->bytes[topic.name][partition.index];
+    }
+    plan.inform(fmt::format("  Topic '{}': {} partitions, {} offsets, {} bytes{}", topic.name,
+                            partitions, offsets,
+                            inventory->is_complete ? std::to_string(bytes) : "?",
+                            definition.is_resumed ? " (resumed)" : ""));
+    if (definition.is_resumed) bytes -= std::min(bytes, bytes_already_copied(plan, topic));
+    needed.bytes += bytes;
+    needed.queues += partitions - std::min(partitions, definition.existing_partitions);
+  }
+  for (const auto& [name, group] : groups)
+    if (!group.offsets.empty())
+      plan.inform(fmt::format("  Group '{}': offsets in {} topics", name, group.offsets.size()));
+  show_omissions(plan, *inventory);
+
+  for (const auto& [name, definition] : definitions)
+    findings.add(topics.at(name), definition);
+  findings.add(topics, groups);
+  findings.add(*inventory);
+  if (topics.empty() && plan.topics) findings.add_problem("No topic matches --topics.");
+  if (!flag_at(*status, "enabled"))
+    findings.note("Kafka's clients cannot connect to Warren until you set kafka.enabled.");
+  const std::vector<std::string> shortages = shortages_of(plan, *status, needed);
+  for (const std::string& text : shortages)
+    findings.note(text);
+  return shortages.empty();
+}
+
+}  // namespace warren::migration

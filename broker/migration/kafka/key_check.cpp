@@ -1,0 +1,163 @@
+#include "broker/migration/kafka/key_check.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/unordered/unordered_flat_set.hpp>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "broker/base/codec.h"
+#include "broker/migration/kafka/committed_batches.h"
+#include "broker/migration/kafka/record_copier.h"
+#include "broker/queue/backup/backup_records.h"
+#include "broker/records/kafka/record_reader.h"
+
+namespace warren::migration {
+
+namespace {
+
+constexpr std::size_t max_unmatched_keys = 3'000'000;  // their hashes take 34 MiB
+
+struct KeyAtOffset {
+  std::uint64_t offset = 0;
+  std::size_t hash = 0;
+  bool is_tombstone = false;
+};
+
+std::deque<KeyAtOffset> keys_in_batch(std::string_view batch, std::uint64_t offset) {
+  std::deque<KeyAtOffset> keys;
+  records::kafka::RecordReader reader(batch);
+  for (records::kafka::Record record; reader.next(record);)
+    if (record.key)
+      keys.push_back({offset + record.offset_delta, std::hash<std::string_view>()(*record.key),
+                      !record.value});
+  return keys;
+}
+
+// A copied value is unmatched until the source shows its key, at the same offset or a later one.
+class KeyComparison {
+ public:
+  KeyComparison(const KafkaPlan& plan, const TopicCopy& topic, const PartitionCopy& partition)
+      : plan_(plan), topic_(topic), partition_(partition), next_row_(partition.start) {}
+
+  // The source may replace a key meanwhile, so it is read to its current end.
+  Outcome<std::size_t> count_unmatched(KafkaClient& client) {
+    for (std::uint64_t next = partition_.start, end = partition_.stable_end;
+         next < end && !is_full();) {
+      if (!plan_.report({})) return fault("the comparison was interrupted");
+      const auto fetched = fetch_partition(client, topic_, partition_, next);
+      if (!fetched) return std::unexpected(fetched.error());
+      CommittedBatches committed(*fetched, next);
+      if (const Outcome<> matched = match(committed); !matched)
+        return std::unexpected(matched.error());
+      if (committed.position() == next) return fault("Kafka returns nothing at offset {}", next);
+      next = committed.position();
+      end = static_cast<std::uint64_t>(fetched->stable_end);
+    }
+    if (const Outcome<> read = read_copy_below(partition_.copied); !read)
+      return std::unexpected(read.error());
+    return unmatched_.size();
+  }
+
+ private:
+  bool is_full() const { return unmatched_.size() >= max_unmatched_keys; }
+
+  Outcome<> match(CommittedBatches& committed) {
+    while (true) {
+      const auto next = committed.next();
+      if (!next) return without_value(next);
+      const std::optional<CopiedBatch>& batch = *next;
+      if (!batch) return {};
+      for (const KeyAtOffset& key : keys_in_batch(batch->bytes, batch->offset)) {
+        if (Outcome<> read = read_copy_below(key.offset + 1); !read || is_full()) return read;
+        unmatched_.erase(key.hash);
+      }
+    }
+  }
+
+  Outcome<> read_copy_below(std::uint64_t end) {
+    while (!is_full()) {
+      if (keys_.empty()) {
+        if (next_row_ >= partition_.copied) break;
+        if (Outcome<> read = read_row(); !read) return read;
+        continue;
+      }
+      const KeyAtOffset key = keys_.front();
+      if (key.offset >= end) break;
+      keys_.pop_front();
+      if (key.is_tombstone)
+        unmatched_.erase(key.hash);
+      else if (key.offset >= partition_.start)
+        unmatched_.insert(key.hash);
+    }
+    return {};
+  }
+
+  // See http/backup/stream_rows.cpp.
+  Outcome<> read_row() {
+    if (rows_.at_end()) {
+      auto response = plan_.destination.exchange(
+          "GET",
+          fmt::format("warren/backup/streams/{}/{}/rows?from={}", escaped(plan_.vhost),
+                      escaped(partition_.stream), next_row_),
+          "");
+      if (!response) return without_value(response);
+      page_ = std::move(response->bytes);
+      rows_ = ByteReader(page_);
+      const std::uint64_t end = rows_.varint();
+      if (rows_.at_end() && end < partition_.copied)
+        return fault("a replica at the destination is behind");
+      if (rows_.at_end()) next_row_ = end;
+      return {};
+    }
+    const auto row = queue::IndexRecord::decode(rows_);
+    const auto content = queue::decode_saved_content(rows_.string());
+    if (!row || !content) return fault("the destination has sent a malformed row");
+    if (row->number < partition_.copied) keys_ = keys_in_batch(content->body, row->number);
+    next_row_ = std::max(next_row_, row->number + row->records);
+    return {};
+  }
+
+  const KafkaPlan& plan_;
+  const TopicCopy& topic_;
+  const PartitionCopy& partition_;
+  std::uint64_t next_row_;
+  std::string page_;
+  ByteReader rows_{std::string_view()};  // the rest of `page_`
+  std::deque<KeyAtOffset> keys_;         // the rest of a row
+  boost::unordered_flat_set<std::size_t> unmatched_;
+};
+
+}  // namespace
+
+Outcome<> check_deleted_keys(KafkaClient& client, const KafkaPlan& plan, TopicCopy& topic) {
+  const auto age_ms =
+      (std::chrono::steady_clock::now() - topic.began) / std::chrono::milliseconds(1);
+  const bool is_at_risk =
+      topic.settings.compacts && std::cmp_greater_equal(age_ms, topic.settings.tombstone_age_ms);
+  for (PartitionCopy& partition : topic.partitions) {
+    if (is_at_risk && partition.may_lack_tombstones) {
+      const auto count = KeyComparison(plan, topic, partition).count_unmatched(client);
+      if (!count)
+        return fault("comparing the keys of partition {} of topic '{}': {}", partition.index,
+                     topic.name, count.error());
+      if (*count > 0)
+        topic.failure = fmt::format(
+            "Kafka has removed {} keys of partition {} that the copy still has, because the copy "
+            "was behind for longer than delete.retention.ms. Delete the topic at the destination",
+            *count, partition.index);
+    }
+    partition.may_lack_tombstones = false;
+  }
+  return {};
+}
+
+}  // namespace warren::migration

@@ -1,0 +1,41 @@
+// RecordCopier: copies the records of all partitions up to their stable ends, on a few threads. Its
+// memory does not depend on the number of partitions. Calls block. One thread at a time.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+
+#include "broker/migration/kafka/client/kafka_client.h"
+#include "broker/migration/kafka/kafka_plan.h"
+#include "broker/migration/kafka/topic_copy.h"
+
+namespace warren::migration {
+
+// Reads committed records of one partition.
+Outcome<FetchedPartition> fetch_partition(KafkaClient& client, const TopicCopy& topic,
+                                          const PartitionCopy& partition, std::uint64_t offset);
+// True if the source has a committed record below the destination's start.
+Outcome<bool> is_copy_shortened(KafkaClient& client, const TopicCopy& topic,
+                                const PartitionCopy& partition);
+
+// The time from which Warren's retention counts. Kafka deletes whole segments, so it still has
+// records that have expired. These get another period, of at most a day, to be consumed.
+std::uint64_t arrival_of(std::uint64_t timestamp_ms, const SourceSettings& settings,
+                         std::uint64_t now_ms);
+
+class RecordCopier {
+ public:
+  explicit RecordCopier(const KafkaPlan& plan);
+
+  // REQUIRES: the topics are prepared. Some are not after an error, which may be temporary.
+  Outcome<> copy(TopicCopies& topics, const KafkaClient::Brokers& brokers);
+
+ private:
+  const KafkaPlan& plan_;
+  std::deque<KafkaClient> clients_;  // one for each thread
+};
+
+// Counts offsets, including the gaps between records.
+Progress progress_of(TopicCopies& topics);
+
+}  // namespace warren::migration

@@ -1,0 +1,323 @@
+"""`warrenctl move_from` from Apache Kafka, with TLS, SASL and ACLs. Its user may only read."""
+
+import random
+import threading
+import uuid
+from collections.abc import Iterator, Mapping
+from concurrent.futures import Future
+from typing import Any
+
+import pytest
+import timing
+from apache_kafka import ApacheKafka
+from certificates import Authority
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
+from confluent_kafka.admin import (
+    AclBinding,
+    AdminClient,
+    NewTopic,
+    ScramCredentialInfo,
+    ScramMechanism,
+    UserScramCredentialUpsertion,
+)
+from house import MoveCommand
+from kafka_cluster import KafkaCluster
+from warren_cluster import wait_until
+
+CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
+LOGIN_MODULE = "org.apache.kafka.common.security.{}LoginModule required {};"
+INCOMPLETE, FAILED = 65, 69
+PATIENCE_S = 4 * timing.HANG_S
+
+
+def finish(futures: Mapping[Any, Future[Any]]) -> None:
+    for future in futures.values():
+        future.result(PATIENCE_S)
+
+
+class SecuredKafka(ApacheKafka):
+    """Clients of the plain listener may do everything."""
+
+    def __init__(self) -> None:
+        super().__init__(nodes=(1, 2))
+        self.authority = Authority(self.data)
+        pair = self.authority.issue("broker")
+        (self.data / "store.pem").write_text(pair.keyfile.read_text() + pair.certfile.read_text())
+        self.admin = AdminClient({"bootstrap.servers": self.bootstrap_servers(), "log_level": 0})
+
+    def settings_of(self, node: int) -> dict[str, object]:
+        usual = super().settings_of(node)
+        scram = LOGIN_MODULE.format("scram.Scram", "")
+        return usual | {
+            "listeners": f"{usual['listeners']},SASL_SSL://{self.address(node + 4)}",
+            "listener.security.protocol.map":
+                "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL",
+            "ssl.keystore.type": "PEM",
+            "ssl.keystore.location": self.data / "store.pem",
+            "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
+            "listener.name.sasl_ssl.plain.sasl.jaas.config":
+                LOGIN_MODULE.format("plain.Plain", 'user_mover="secret" user_nobody="secret"'),
+            "listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config": scram,
+            "listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config": scram,
+            "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "super.users": "User:ANONYMOUS",
+            "min.insync.replicas": 1,
+            "offsets.topic.replication.factor": 1,
+            "offsets.topic.num.partitions": 2,
+            "transaction.state.log.replication.factor": 1,
+            "transaction.state.log.num.partitions": 1,
+            "transaction.state.log.min.isr": 1,
+            "group.initial.rebalance.delay.ms": 0,
+            "log.cleaner.backoff.ms": 200,
+            "log.retention.hours": 1000,
+            "message.max.bytes": 10_000_000,
+        }
+
+    def uri(self, login: str = "mover:secret", mechanism: str = "scram-sha-512") -> str:
+        return (f"kafkas://{login}@{self.address(5)}?sasl={mechanism}"
+                f"&cacertfile={self.authority.cacertfile}")
+
+    def add_acl(self, kind: str, name: str, operation: str, permission: str = "allow") -> None:
+        finish(self.admin.create_acls(
+            [AclBinding(kind, name, "literal", "User:mover", "*", operation, permission)]))
+
+    def create_topic(self, partitions: int = 1, settings: dict[str, str] | None = None) -> str:
+        name = uuid.uuid4().hex
+        finish(self.admin.create_topics([NewTopic(name, partitions, config=settings or {})]))
+        wait_until(lambda: name in self.admin.list_topics().topics)
+        return name
+
+    def producer(self, settings: Mapping[str, object] | None = None) -> Producer:
+        return Producer({"bootstrap.servers": self.bootstrap_servers(), "enable.idempotence": True,
+                         "message.max.bytes": 30_000_000, **(settings or {})})
+
+
+@pytest.fixture(scope="module")
+def kafka() -> Iterator[SecuredKafka]:
+    source = SecuredKafka()
+    try:
+        source.start()
+        wait_until(lambda: len(source.admin.list_topics(timeout=PATIENCE_S).brokers) == 2,
+                   PATIENCE_S)
+        for mechanism in (ScramMechanism.SCRAM_SHA_256, ScramMechanism.SCRAM_SHA_512):
+            finish(source.admin.alter_user_scram_credentials([UserScramCredentialUpsertion(
+                "mover", ScramCredentialInfo(mechanism, 4096), b"secret")]))
+        for acl in (("topic", "*", "read"), ("topic", "*", "describe_configs"),
+                    ("group", "*", "describe"), ("broker", "kafka-cluster", "describe")):
+            source.add_acl(*acl)
+        yield source
+    finally:
+        source.destroy()
+
+
+def consumer_of(broker: ApacheKafka | KafkaCluster, group: str, **settings: object) -> Consumer:
+    return Consumer({"bootstrap.servers": broker.bootstrap_servers(), "group.id": group,
+                     "enable.auto.commit": False, "auto.offset.reset": "error", "check.crcs": True,
+                     **{key.replace("_", "."): value for key, value in settings.items()}})
+
+
+def contents(broker: ApacheKafka | KafkaCluster, topic: str, partition: int = 0) -> list[object]:
+    """The committed records, and then the start and the end."""
+    consumer = consumer_of(broker, "reader", enable_partition_eof=True, fetch_wait_max_ms=10)
+    consumer.assign([TopicPartition(topic, partition, OFFSET_BEGINNING)])
+    found: list[object] = []
+    while (one := consumer.poll(timing.HANG_S)) is not None and not one.error():
+        found.append((one.offset(), one.timestamp(), one.key(), hash(one.value()), one.headers()))
+    assert one is not None
+    assert one.error() == KafkaError._PARTITION_EOF
+    found.append(consumer.get_watermark_offsets(TopicPartition(topic, partition)))
+    consumer.close()
+    return found
+
+
+def next_value(consumer: Consumer) -> object:
+    record = consumer.poll(timing.HANG_S)
+    assert record is not None
+    assert not record.error()
+    return record.value()
+
+
+def move(cluster: KafkaCluster, uri: str, topics: str, *options: str, status: int = 0) -> str:
+    with MoveCommand(cluster.http_address(1), uri, "--topics", topics, "--no-wait",
+                     "--timeout", "60", *options) as command:
+        assert command.end() == status, command.output
+        assert "secret" not in command.output
+        return command.output
+
+
+def test_every_codec_and_large_records(kafka: SecuredKafka, cluster: KafkaCluster) -> None:
+    topics = [kafka.create_topic(3, {"message.timestamp.type": kind})
+              for kind in ("CreateTime", "LogAppendTime")]
+    for codec in CODECS:
+        producer = kafka.producer({"compression.type": codec, "linger.ms": 1000})
+        for topic in topics:
+            for number in range(300):
+                producer.produce(topic, b"%0100d" % number if number % 7 else None,
+                                 b"key" if number % 5 else None, number % 3,
+                                 headers=[("codec", codec), ("null", None)])
+        if codec in ("none", "zstd"):
+            size = 5_000_000 if codec == "none" else 17_000_000
+            producer.produce(topics[0], bytes(size), partition=0)
+        assert producer.flush(timing.HANG_S) == 0
+    for topic in topics:
+        finish(kafka.admin.delete_records([TopicPartition(topic, 1, 250),
+                                           TopicPartition(topic, 2, 500)]))
+    move(cluster, kafka.uri(), "|".join(topics))
+    assert contents(cluster, topics[0])[-1] == (0, 502)
+    for topic in topics:
+        for partition in range(3):
+            assert contents(cluster, topic, partition) == contents(kafka, topic, partition)
+    assert "3600000000" in str(cluster.http(1, f"/api/warren/kafka/topics/%2F/{topics[0]}"))
+
+
+def test_a_compacted_topic_keeps_its_gaps(kafka: SecuredKafka, cluster: KafkaCluster) -> None:
+    topic = kafka.create_topic(1, {"cleanup.policy": "compact", "segment.ms": "100",
+                                   "min.cleanable.dirty.ratio": "0"})
+    for codec in CODECS:
+        producer = kafka.producer({"compression.type": codec, "linger.ms": 1000})
+        for number in range(200):
+            producer.produce(topic, bytes(100) if number % 3 else None, f"{codec}{number % 10}")
+        producer.flush()
+
+    def is_compacted() -> bool:
+        producer.produce(topic, b"starts a segment", uuid.uuid4().hex)
+        producer.flush()
+        return len(contents(kafka, topic)) < 200
+
+    wait_until(is_compacted, interval=0.5)
+    move(cluster, kafka.uri(mechanism="scram-sha-256"), topic)
+    assert contents(cluster, topic) == contents(kafka, topic)
+
+
+def test_consumers_continue_behind_aborted_transactions(kafka: SecuredKafka,
+                                                        cluster: KafkaCluster) -> None:
+    topic = kafka.create_topic(2)
+    one, other = (kafka.producer({"transactional.id": name, "transaction.timeout.ms": 600_000})
+                  for name in ("one", "other"))
+
+    def begin(producer: Producer, value: bytes, partition: int = 0) -> Producer:
+        producer.begin_transaction()
+        for number in range(3):
+            producer.produce(topic, value + b" %d" % number, partition=partition)
+        producer.flush()
+        return producer
+
+    for producer in (one, other):
+        producer.init_transactions()
+    begin(one, b"aborted", 1).abort_transaction()
+    begin(one, bytes(900_000))  # it spans two fetches
+    begin(other, b"first").commit_transaction()
+    one.abort_transaction()
+    begin(one, b"second").commit_transaction()
+    begin(other, b"open")
+    assert "open transaction at offset" in move(cluster, kafka.uri(), topic, status=INCOMPLETE)
+
+    starts = [TopicPartition(topic, partition, 0) for partition in range(2)]
+    idle, busy = consumer_of(kafka, "idle"), consumer_of(kafka, "busy", group_protocol="consumer")
+    for consumer in (idle, busy):
+        consumer.commit(offsets=starts, asynchronous=False)
+    idle.close()
+    busy.subscribe([topic])
+    assert next_value(busy) == b"first 0"
+    with MoveCommand(cluster.http_address(1), kafka.uri(), "--topics", topic,
+                     "--grace", "1") as command:
+        command.says("has an open transaction")
+        other.commit_transaction()
+        command.says("group 'busy' has consumers")
+        assert [next_value(busy), next_value(busy)] == [b"first 1", b"first 2"]
+        busy.commit(asynchronous=False)
+        busy.close()
+        command.succeeds()
+    for partition in range(2):
+        assert contents(cluster, topic, partition) == contents(kafka, topic, partition)
+    for group, expected in (("idle", b"first 0"), ("busy", b"second 0")):
+        consumer = consumer_of(cluster, group)
+        consumer.subscribe([topic])
+        assert next_value(consumer) == expected
+        consumer.close()
+    with cluster.connect(1) as connection:
+        channel = connection.channel()
+        channel.basic_qos(prefetch_count=10)
+        messages = channel.consume(f"{topic}-0", arguments={"x-stream-offset": "first"},
+                                   inactivity_timeout=timing.HANG_S)
+        assert next(messages)[2] == b"first 0"
+
+
+def test_an_offset_in_a_leading_gap_stays_in_range(kafka: SecuredKafka,
+                                                   cluster: KafkaCluster) -> None:
+    topic, producer = kafka.create_topic(), kafka.producer({"transactional.id": "gap"})
+    consumer = consumer_of(kafka, "gap")
+    producer.init_transactions()
+    for end, decide in ((2, producer.abort_transaction), (4, producer.commit_transaction)):
+        producer.begin_transaction()
+        producer.produce(topic, b"%d" % end)
+        producer.flush()
+        decide()
+        wait_until(lambda bounds=(0, end): contents(kafka, topic)[-1] == bounds)
+        consumer.commit(offsets=[TopicPartition(topic, 0, 0)], asynchronous=False)
+        move(cluster, kafka.uri(), topic)
+    consumer.close()
+    consumer = consumer_of(cluster, "gap")
+    consumer.subscribe([topic])
+    assert next_value(consumer) == b"4"
+    consumer.close()
+
+
+def test_kills_of_the_command_and_of_nodes(kafka: SecuredKafka, cluster: KafkaCluster) -> None:
+    partitions, draw = 6, random.Random(1)
+    topic, producer, stop = kafka.create_topic(partitions), kafka.producer(), threading.Event()
+
+    def produce(count: int) -> None:
+        for number in range(count):
+            producer.produce(topic, draw.randbytes(10_000), partition=number % partitions)
+        producer.flush()
+
+    def keep_producing() -> None:
+        while not stop.wait(0.2):
+            produce(partitions)
+
+    produce(10_000)
+    thread = threading.Thread(target=keep_producing)
+    thread.start()
+    arguments = (cluster.http_address(1), kafka.uri(), "--topics", topic, "--grace", "3600")
+    try:
+        for _ in range(5):
+            with MoveCommand(*arguments) as command:
+                command.says("% ")
+                stop.wait(draw.random() / 4)
+        with MoveCommand(*arguments) as command:
+            command.says("% ")
+            for node in (2, 1):
+                cluster.kill(node)
+                cluster.resume(node)
+            stop.set()
+            thread.join()
+            produce(partitions)
+            expected = [contents(kafka, topic, one) for one in range(partitions)]
+            wait_until(lambda: contents(cluster, topic) == expected[0], interval=1)
+    finally:
+        stop.set()
+    move(cluster, kafka.uri(), topic)
+    assert [contents(cluster, topic, one) for one in range(partitions)] == expected
+
+
+def test_what_cannot_be_copied_is_named(kafka: SecuredKafka, cluster: KafkaCluster) -> None:
+    hidden, unreadable = kafka.create_topic(), kafka.create_topic()
+    consumer = consumer_of(kafka, "private")
+    consumer.commit(offsets=[TopicPartition(hidden, 0, 0)], asynchronous=False)
+    consumer.close()
+    for acl in (("topic", hidden, "all"), ("topic", unreadable, "read"),
+                ("group", "private", "all")):
+        kafka.add_acl(*acl, "deny")
+    odd = kafka.create_topic(1, {"max.message.bytes": "2000000000"})
+    for options in (["--dry-run"], []):
+        output = move(cluster, kafka.uri(mechanism="plain"), f"{hidden}|{unreadable}|{odd}",
+                      *options, status=INCOMPLETE)
+        for text in (f"'{hidden}' is not migrated", f"'{unreadable}' is not migrated",
+                     "Group 'private' is not migrated", "max.message.bytes is 2000000000",
+                     "User 'mover'", "allow User:mover Read on topic '*'"):
+            assert text in output
+    assert "ACLs may hide" in move(cluster, kafka.uri("nobody:secret", "plain"), ".",
+                                   status=INCOMPLETE)
+    assert "refuses user 'mover'" in move(cluster, kafka.uri("mover:secret2"), ".", status=FAILED)
+    assert "does not offer" in move(cluster, kafka.uri(mechanism="oauthbearer"), ".", status=FAILED)
