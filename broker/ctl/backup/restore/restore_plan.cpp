@@ -196,7 +196,8 @@ class Planner {
           identity_of(section, json::object{{"vhost", vhost}, {"name", name}}));
     };
     const bool is_to_queue = text_at(row, "destination_type") == "queue";
-    if (!exists(is_to_queue ? "queues" : "exchanges", to))
+    const bool is_to_built_in = !is_to_queue && to.starts_with("amq.");  // an export omits them
+    if (!is_to_built_in && !exists(is_to_queue ? "queues" : "exchanges", to))
       return is_to_queue ? queues_.contains(to) : is_super_stream && to == topic;
     return vhost == *selection_.vhost && is_super_stream && text_at(row, "source") == topic &&
            !exists("exchanges", topic);
