@@ -51,8 +51,18 @@ Result<void> EpochEditor::run(const StartEpochs& command) {
     if (const StreamEpochs* own = epochs_.streams.find(stream)) earlier = own->starts;
     if (saved) earlier = *saved;
     epochs_.streams.put(StreamEpochs{stream, with_start(earlier, {epochs_.latest, offset})});
+    if (saved) unlock_super_stream_of(stream);
   }
   return {};
+}
+
+// Groups that join again must find the topic. Its partitions stay locked.
+void EpochEditor::unlock_super_stream_of(QueueId stream) {
+  const TopicTable& topics = tables_.topics;
+  const std::string_view vhost = tables_.queues_by_id.find(stream)->vhost;
+  if (const auto* topic = topics.by_id.find({vhost, topics.streams.find(stream)->super_stream}))
+    if (tables_.queues.find({vhost, topic->name}) == nullptr)
+      epochs_.locks.erase({vhost, topic->name});
 }
 
 // Clients may remember the epoch of an earlier stream with its name.

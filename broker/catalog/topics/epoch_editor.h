@@ -25,6 +25,7 @@ class EpochEditor {
   bool restore(const StreamEpochs& stored);
 
  private:
+  void unlock_super_stream_of(QueueId stream);
   void raise(Stamp time, std::uint32_t saved_epoch);
 
   Tables& tables_;

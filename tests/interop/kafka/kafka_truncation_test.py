@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import timing
@@ -111,8 +112,10 @@ def test_a_running_group_continues_at_its_restored_offset(cluster, client, name,
     reader = consumer({"heartbeat.interval.ms": 100})
     reader.subscribe([name])
     values_from(reader, 7)
-    restore(cluster, name, tmp_path)
-    assert values_from(reader, 8) == saved[2:]
+    with ThreadPoolExecutor() as pool:
+        restored = pool.submit(restore, cluster, name, tmp_path)
+        assert values_from(reader, 8) == saved[2:]
+        restored.result()
     assert client.committed(f"{name}-ahead", name, 0)[0] == 10
 
 

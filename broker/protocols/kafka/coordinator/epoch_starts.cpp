@@ -47,7 +47,10 @@ void EpochStarter::search_more() {
     };
     log_.bounds(stream.truncation.stream, guard_.guard(on_bounds));
   }
-  if (unanswered_ == 0) truncate_groups();
+  if (unanswered_ > 0) return;
+  if (command_.streams.empty()) return finish();
+  // The commit ends a recovery, so it comes last. In a restore it only reveals the topics.
+  is_restore() ? commit() : truncate_groups();
 }
 
 // A binary search for the first new offset, which lies from `low` to `high`.
@@ -96,23 +99,24 @@ void EpochStarter::truncate_groups() {
 // Each Raft group that has offsets of these streams has just answered their restore. That must not
 // depend on the others, which may have failed.
 void EpochStarter::on_truncated(GroupOutcome outcome) {
-  if (outcome.error != ErrorCode::none && !streams_.front().saved) {
+  if (outcome.error != ErrorCode::none && !is_restore()) {
     result_ = fail(ReplyCode::internal_error, "a Raft group with consumer groups does not answer");
     command_.streams.clear();
   }
   has_removed_members_ |= outcome.value > 0;
   if (--unanswered_ > 0) return;
   if (command_.streams.empty()) return finish();
-  timer_.start(has_removed_members_ ? removal_notice : Milliseconds(0), [this] { commit(); });
+  timer_.start(has_removed_members_ ? removal_notice : Milliseconds(0),
+               [this] { is_restore() ? finish() : commit(); });
 }
 
 void EpochStarter::commit() {
   const auto on_outcome = [this](const Result<catalog::Outcome>& outcome) {
     if (!outcome || outcome->error)
       result_ = std::unexpected(outcome ? *outcome->error : outcome.error());
-    finish();
+    is_restore() && result_ ? truncate_groups() : finish();
   };
-  definitions_.define(std::move(command_), guard_.guard(on_outcome));
+  definitions_.define(command_, guard_.guard(on_outcome));
 }
 
 void EpochStarter::finish() {

@@ -31,6 +31,7 @@ class EpochStarter {
                std::vector<TruncatedStream> streams, Done<void> done);
 
  private:
+  bool is_restore() const { return streams_.front().saved.has_value(); }
   void search_more();
   void search(const TruncatedStream& stream, Ordinal low, Ordinal high, Ordinal probe);
   void on_found(const TruncatedStream& stream, const Result<Ordinal>& start);

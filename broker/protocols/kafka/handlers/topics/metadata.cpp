@@ -134,6 +134,13 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery<Request>
     if (name && !catalog::is_topic_name(*name)) row.error = ErrorCode::invalid_topic_exception;
   }
 
+  // Groups then go on with their other topics. The lock of a plain stream lasts too long for this.
+  bool is_hidden_by_restore(std::string_view name) const {
+    const catalog::Snapshot& catalog = context().catalog();
+    return catalog::is_being_restored(catalog, context().vhost(), name) &&
+           catalog.queue(context().vhost(), name) == nullptr;
+  }
+
   void on_verdicts(const Verdicts& verdicts) {
     // The response cannot say that its list is incomplete.
     if (lists_all_ && has_outwaited_authorizer(context()) &&
@@ -144,9 +151,7 @@ class MetadataQuery : public std::enable_shared_from_this<MetadataQuery<Request>
     for (std::size_t i = 0; i < rows_.size(); ++i) {
       if (verdicts[i] == Verdict::denied) rows_[i].error = ErrorCode::topic_authorization_failed;
       if (verdicts[i] == Verdict::unavailable) rows_[i].error = ErrorCode::leader_not_available;
-      if (rows_[i].error == ErrorCode::none &&
-          catalog::is_being_restored(context().catalog(), context().vhost(),
-                                     rows_[i].name.value_or("")))
+      if (rows_[i].error == ErrorCode::none && is_hidden_by_restore(rows_[i].name.value_or("")))
         rows_[i].error = ErrorCode::leader_not_available;
     }
     if (!lists_all_ && request_.allows_creation && context().settings.kafka_auto_create_topics)
