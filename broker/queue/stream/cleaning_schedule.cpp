@@ -116,13 +116,16 @@ CleaningSchedule schedule_cleaning(const QueueRecord& record, const CleanerTimes
   const Retention& settings = *record.settings->stream;
   const std::uint64_t limit = max_bytes.value_or(UINT64_MAX);
   const std::uint64_t room = limit - std::min(limit, record.messages.octets());
+  const auto ago = [now](std::uint64_t ms) { return Stamp(now.value - std::min(now.value, ms)); };
+  const bool needs_room =
+      max_bytes && measure_dirty_bytes(record, ago(settings.min_compaction_lag_ms)).ready >= room;
   const std::uint64_t min_lag_ms =
-      room == 0 ? settings.min_compaction_lag_ms : min_lag_of(settings, times);
+      needs_room ? settings.min_compaction_lag_ms : min_lag_of(settings, times);
   log::CleaningPlan plan{.stream = record.id,
                          .now = now,
                          .stream_end = last->end(),
                          .dirty = {state.cleaned_to, state.cleaned_to},
-                         .arrived_by = Stamp(now.value - std::min(now.value, min_lag_ms)),
+                         .arrived_by = ago(min_lag_ms),
                          .expired = expired_tombstones(record, last->offset, now, schedule)};
   if (state.goal > state.cleaned_to)
     plan.dirty.end = state.goal;

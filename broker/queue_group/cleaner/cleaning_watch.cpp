@@ -14,6 +14,7 @@ namespace {
 constexpr std::size_t cleaning_checks_per_turn = 8;
 // Settings allow times that a BootTime cannot express.
 constexpr std::uint64_t longest_cleaning_wait_ms = 86'400'000;
+constexpr Milliseconds check_delay_near_limit{50};
 
 }  // namespace
 
@@ -43,18 +44,49 @@ void CleaningWatch::on_queues_changed(const queue::Effects& effects, BootTime no
   const BootTime soon = now + group_.config.cleaner.interval;
   for (const auto* queues : {&effects.created, &effects.configured})
     for (const QueueId queue : *queues)
-      if (find(queue) != nullptr || streams_.contains(queue)) check_by(queue, soon);
+      if (find(queue) != nullptr || streams_.contains(queue)) {
+        check_by(queue, soon);
+        streams_[queue].knows_limit = false;
+        changed_.insert(queue);
+      }
   if (streams_.empty()) return;
   for (const auto* queues : {&effects.grown, &effects.cleaned, &effects.removed})
     for (const QueueId queue : *queues)
-      if (streams_.contains(queue)) check_by(queue, soon);
+      if (streams_.contains(queue)) {
+        check_by(queue, soon);
+        changed_.insert(queue);
+      }
+}
+
+void CleaningWatch::look_up_limit(QueueId stream, const catalog::Snapshot& catalog) {
+  Watched& watched = streams_[stream];
+  const catalog::QueueInfo* info = watched.knows_limit ? nullptr : catalog.queue(stream);
+  if (info == nullptr) return;
+  watched.max_bytes = catalog::compacted_topic_limit(*info, *catalog.policies());
+  watched.knows_limit = true;
+}
+
+// Below half of the limit, the dirty records cannot have taken half of the room.
+void CleaningWatch::hasten_if_near_limit(QueueId stream, const catalog::Snapshot& catalog,
+                                         BootTime now) {
+  const queue::QueueRecord* record = find(stream);
+  if (record == nullptr) return;
+  look_up_limit(stream, catalog);
+  const std::optional<std::uint64_t> limit = streams_[stream].max_bytes;
+  if (limit && record->messages.octets() >= *limit / 2)
+    check_by(stream, now + check_delay_near_limit);
 }
 
 void CleaningWatch::turn(const catalog::Snapshot& catalog, BootTime now) {
   if (const CatalogIndex changed = catalog.policies()->changed();
       std::exchange(policies_at_, changed) != changed)
-    for (const auto& [stream, watched] : streams_)
+    for (auto& [stream, watched] : streams_) {
+      watched.knows_limit = false;
       check_by(stream, now + group_.config.cleaner.interval);
+      changed_.insert(stream);
+    }
+  for (const QueueId stream : std::exchange(changed_, {}))
+    hasten_if_near_limit(stream, catalog, now);
   for (std::size_t left = cleaning_checks_per_turn; left > 0 && next_deadline() <= now; --left) {
     const QueueId stream = checks_.extract(checks_.begin()).value().second;
     streams_[stream] = {};
@@ -68,13 +100,11 @@ void CleaningWatch::check(QueueId stream, const catalog::Snapshot& catalog, Boot
     streams_.erase(stream);
     return;
   }
-  std::optional<std::uint64_t>& max_bytes = streams_[stream].max_bytes;
-  if (const catalog::QueueInfo* info = catalog.queue(stream))
-    max_bytes = catalog::compacted_topic_limit(*info, *catalog.policies());
+  look_up_limit(stream, catalog);
   const Stamp stamp = clock_.stamp(now);
   const BootTime soon = now + group_.config.cleaner.interval;
   const auto [plan, next_check] =
-      schedule_cleaning(*record, group_.config.cleaner, stamp, max_bytes);
+      schedule_cleaning(*record, group_.config.cleaner, stamp, streams_[stream].max_bytes);
   if (plan) {
     check_by(stream, soon);
     group_.tell(PartWorkDue{queue::cleaner_part_id, stream});

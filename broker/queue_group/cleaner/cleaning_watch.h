@@ -33,17 +33,21 @@ class CleaningWatch final : public PartLeader {
   struct Watched {
     BootTime next_check = never;
     std::optional<std::uint64_t> max_bytes;  // as of the last check
+    bool knows_limit = false;
   };
 
   // Null unless it belongs to a compacted topic.
   const queue::QueueRecord* find(QueueId stream) const;
   void check_by(QueueId stream, BootTime time);
+  void look_up_limit(QueueId stream, const catalog::Snapshot& catalog);
+  void hasten_if_near_limit(QueueId stream, const catalog::Snapshot& catalog, BootTime now);
   void check(QueueId stream, const catalog::Snapshot& catalog, BootTime now);
 
   const LedGroup& group_;
   const queue::StampClock clock_;
   std::map<QueueId, Watched> streams_;  // all compacted ones
   std::set<std::pair<BootTime, QueueId>> checks_;
+  std::set<QueueId> changed_;  // since the last turn
   CatalogIndex policies_at_;
 };
 

@@ -1,12 +1,47 @@
 #include "broker/queue_group/leader/resolver.h"
 
+#include <algorithm>
+#include <cstdint>
+#include <optional>
 #include <variant>
 
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/log/batch_header.h"
+#include "broker/log/sequences.h"
+#include "broker/queue/stream/stream_rows.h"
 #include "broker/records/cleaning.h"
 
 namespace warren::queue_group {
+
+namespace {
+
+// What a full compacted topic still accepts may take it to twice its limit, and this much further.
+constexpr std::uint64_t compacted_reserve_bytes = 16u << 20;
+
+// Expired tombstones in the last row are removed only once another row follows, so that row must
+// not keep producers out.
+std::uint64_t bytes_against_limit(const queue::QueueRecord& record, Stamp now) {
+  const std::uint64_t bytes = record.messages.octets();
+  const auto& tombstones = record.cleaning->tombstones;
+  if (tombstones.empty()) return bytes;
+  const auto& [offsets, cleaned] = tombstones.back();
+  if (now < cleaned || now.value - cleaned.value < record.settings->stream->tombstone_age_ms)
+    return bytes;
+  const std::optional<log::Row> last = queue::last_row(record);
+  return last && offsets.end > last->offset ? bytes - std::min<std::uint64_t>(bytes, last->size)
+                                            : bytes;
+}
+
+enum class StoredIds : std::uint8_t { none, some, all };
+
+StoredIds stored_ids_of(const queue::QueueRecord& record, const log::BatchHeader& batch) {
+  const std::optional<std::uint64_t> last = record.producers->last_id(batch.producer);
+  const auto ids = log::range_of(batch.sequences);
+  if (!last || !ids || ids->first > *last) return StoredIds::none;
+  return ids->last <= *last ? StoredIds::all : StoredIds::some;
+}
+
+}  // namespace
 
 Verdicts Resolver::resolve(SessionId session, const DecodedBatch& batch, QueueEntry& entry) {
   Verdicts verdicts;
@@ -63,8 +98,16 @@ bool Resolver::is_full(QueueId queue, const queue::Publish& publish, QueueEntry&
   // A node that has missed a queue's move gets a nack, and not the confirm of a deleted queue.
   if (settings == nullptr) return reconciler_.is_elsewhere(queue);
   if (publish.preparation.decides()) return false;
-  if (settings->stream && settings->stream->cleans_keys)
-    return is_compacted_topic_full(queue, publish);
+  if (settings->stream && settings->stream->cleans_keys) {
+    if (!is_compacted_topic_full(queue, publish)) return false;
+    const queue::QueueRecord* record = machine_.find(queue);
+    if (record == nullptr ||
+        bytes_against_limit(*record, entry.stamp) + in_flight_.coming(queue).octets >=
+            compacted_limit(queue))
+      return true;
+    in_flight_.add(queue, publish.content.body.size() + publish.upload_octets);
+    return false;
+  }
   if (settings->limits_length() && settings->overflow != queue::Overflow::drop_head) {
     const std::uint64_t size = publish.content.body.size() + publish.upload_octets;
     const queue::QueueRecord* record = machine_.find(queue);
@@ -89,15 +132,22 @@ bool Resolver::is_compacted_topic_full(QueueId stream, const queue::Publish& pub
   const queue::Content& content = publish.content;
   const queue::QueueRecord* record = machine_.find(stream);
   const std::uint64_t stored = record == nullptr ? 0 : record->messages.octets();
-  if (stored + in_flight_.coming(stream).octets < *limit) {
-    in_flight_.add(stream, content.body.size() + publish.upload_octets);
-    return false;
+  if (const std::uint64_t used = stored + in_flight_.coming(stream).octets; used >= *limit) {
+    const auto batch = log::BatchHeader::decode(content.native);
+    const StoredIds resent =
+        batch && record != nullptr ? stored_ids_of(*record, *batch) : StoredIds::none;
+    if (resent == StoredIds::all ||
+        (batch && machine_.sequenced_producers().has_stored(stream, *batch)))
+      return false;
+    if (used - *limit >= *limit + compacted_reserve_bytes) return true;
+    // A batch has one outcome, so a refusal would also fail the ids that are stored.
+    if (resent == StoredIds::none &&
+        (publish.upload_octets > 0 ||
+         !records::has_only_tombstones({content.properties, content.native, content.body})))
+      return true;
   }
-  if (const auto batch = log::BatchHeader::decode(content.native);
-      batch && machine_.sequenced_producers().has_stored(stream, *batch))
-    return false;
-  return publish.upload_octets > 0 ||
-         !records::has_only_tombstones({content.properties, content.native, content.body});
+  in_flight_.add(stream, content.body.size() + publish.upload_octets);
+  return false;
 }
 
 std::optional<std::uint64_t> Resolver::compacted_limit(QueueId stream) {
