@@ -9,7 +9,7 @@
 
 namespace warren {
 
-// Adds at most one finding, which names the first cases.
+// Adds at most two findings, which name the first cases.
 void check_topic_overlaps(const catalog::Snapshot& catalog,
                           std::vector<inspect::SecurityFinding>& findings);
 
