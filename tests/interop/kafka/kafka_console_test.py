@@ -1,6 +1,8 @@
 """The routes that read, write and change a topic, and its row in the list of queues."""
 
 import base64
+import concurrent.futures
+import socket
 
 import pytest
 import timing
@@ -73,6 +75,36 @@ def test_a_topic_is_managed_by_the_rules_of_kafkas_requests(cluster, api, client
     for action in ("create", "alter", "search", "delete"):
         assert any(f"{action} topic '{name}'" in line and "guest" in line
                    for line in cluster.log(1).splitlines())
+
+
+def test_a_search_is_audited_however_it_starts(cluster, api, name, path):
+    api.do("PUT", path)
+    for body in 2 * [{"text": "a", "since": []}, {"text": "b", "cursor": [[0, 0, 9, ""]]}]:
+        api.do("POST", f"{path}/search", body)
+    api.do("DELETE", path)
+    wait_until(lambda: f"delete topic '{name}'" in cluster.log(1))
+    assert cluster.log(1).count(f"search topic '{name}'") == 2
+
+
+def test_a_download_waits_for_the_memory_to_unpack_its_batch():
+    with (KafkaCluster(nodes=1, settings=["vm_memory_high_watermark.absolute=1536MiB"]) as one,
+          KafkaClient(one.kafka_address(1)) as client,
+          concurrent.futures.ThreadPoolExecutor() as pool):
+        one.wait_for_leaders(1)
+        api, values = Management(one.port(1) + HTTP_OFFSET), "warren/kafka/topics/%2F/t/values/0"
+        client.create_topic("t")
+        client.produce("t", 0, [b"plain"])
+        client.produce("t", 0, [b"x" * 500_000], attributes=1)
+        # This upload reserves all but 24 MiB of the API's memory.
+        with socket.create_connection((one.host(1), api.port), timing.HANG_S) as upload:
+            upload.sendall(b"PUT /api/vhosts/v HTTP/1.1\r\nHost: node\r\nExpect: 100-continue\r\n"
+                           b"Authorization: Basic %s\r\nContent-Length: %d\r\n\r\n"
+                           % (base64.b64encode(b"guest:guest"), 53 << 20))
+            assert b" 100 " in upload.recv(100)
+            assert api.get(f"{values}/0") == "plain"
+            download = pool.submit(api.get, f"{values}/1")
+            assert not concurrent.futures.wait([download], 0.5).done
+        assert download.result() == "x" * 500_000
 
 
 def test_partitions_are_merged_by_time_across_pages(api, client, name, path):

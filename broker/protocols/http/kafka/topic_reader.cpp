@@ -13,6 +13,7 @@
 #include "broker/protocols/kafka/codec/messages/list_offsets.h"
 #include "broker/protocols/kafka/handlers/fetch/partition_reader.h"
 #include "broker/protocols/kafka/permission_check.h"
+#include "broker/records/entries.h"
 #include "broker/records/kafka/batch_head.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/reactor_context.h"
@@ -29,6 +30,17 @@ constexpr std::int64_t first_searched_window = 256;  // offsets
 constexpr std::size_t topic_scan_memory_bytes = 12u << 20;
 constexpr const char* partition_silent = "no leader has answered in time";
 constexpr const char* partition_deleted = "the stream is deleted";
+
+// A batch does not state its unpacked size. The records and the copy of one exist at the same time.
+std::size_t memory_to_unpack(std::span<const Bytes> batches, std::size_t truncate) {
+  const bool is_compressed = std::ranges::any_of(batches, [](const Bytes& batch) {
+    const auto head = records::kafka::BatchHead::decode(batch.view());
+    return head && head->compression() != records::Compression::none;
+  });
+  return is_compressed
+             ? records::max_unpacked_bytes + std::min(truncate, records::max_unpacked_bytes)
+             : 0;
+}
 
 }  // namespace
 
@@ -110,6 +122,11 @@ boost::asio::awaitable<std::vector<FoundRecord>> TopicReader::scan(
       chunk = co_await read_backwards(*next);
     else
       chunk = co_await read_chunk(next->stream, next->unread, 1);
+    const std::size_t unpacked = chunk ? memory_to_unpack(chunk->batches, options.truncate) : 0;
+    if (unpacked > 0 &&
+        co_await reserve(request_, topic_scan_memory_bytes + chunk->bytes + unpacked))
+      chunk = fail(ReplyCode::content_too_large,
+                   "the HTTP API has no memory to unpack a batch: try again later");
     next = co_await aside(context_, [&] {
       if (!chunk)
         next->error = chunk.error().text;

@@ -7,6 +7,8 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <expected>
@@ -22,6 +24,7 @@
 #include "broker/json/amqp_table.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/audit.h"
+#include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/kafka/topic_reader.h"
@@ -199,6 +202,27 @@ json::object record_step_json(const RecordQuery& query, std::span<const OffsetRa
   return out;
 }
 
+// A client can make up a cursor, so a later step is logged too, unless the same search was logged
+// within a minute. The conditions are not logged, because they may be personal data.
+void audit_record_search(const Request& request, const RecordFilter& filter, bool is_first_step,
+                         RecentOperations& recent) {
+  constexpr std::size_t max_remembered = 256;
+  const service::Actor actor = actor_of(request);
+  json::array search{actor.user, request.connection.peer_host, request.at("vhost"),
+                     request.at("topic")};
+  for (const auto& condition : {filter.text, filter.key, filter.header, filter.header_value})
+    search.push_back(condition ? json::value(*condition) : json::value());
+  const std::string key = json::serialize(search);
+  const auto now = std::chrono::steady_clock::now();
+  std::erase_if(recent,
+                [now](const auto& one) { return now - one.second >= std::chrono::minutes(1); });
+  if (!is_first_step && recent.contains(key)) return;
+  if (recent.size() < max_remembered) recent[key] = now;
+  service::log_audit(
+      actor, service::name_in_vhost("search topic", request.at("topic"), request.at("vhost")),
+      "requested");
+}
+
 awaitable<Response> search_kafka_topic(Context& context, Request request) {
   const auto members = members_of(request);
   if (!members) co_return members.error();
@@ -213,12 +237,8 @@ awaitable<Response> search_kafka_topic(Context& context, Request request) {
   const auto located =
       co_await reader.locate(*partitions, is_first_step ? query->timestamp_ms : std::nullopt);
   if (!located) co_return located.error();
-  // The conditions are not logged, because they may be personal data.
-  if (is_first_step && !query->options.filter.empty())
-    service::log_audit(
-        actor_of(request),
-        service::name_in_vhost("search topic", request.at("topic"), request.at("vhost")),
-        "requested");
+  if (!query->options.filter.empty())
+    audit_record_search(request, query->options.filter, is_first_step, context.state->audited);
   std::vector<OffsetRange> before(partitions->size());
   std::ranges::transform(*partitions, before.begin(), &PartitionScan::unread);
   const auto found = co_await reader.scan(*partitions, query->options);
