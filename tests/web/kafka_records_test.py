@@ -58,6 +58,18 @@ def test_records_are_paged_sought_searched_and_followed(ui, client):
     expect(ui.main).to_contain_text("The newest 200 records · 30 skipped")
 
 
+def test_following_resumes_after_a_failed_request(ui, client):
+    ui.open(RECORDS)
+    ui.page.reload()  # the tab may show an earlier topic of that name
+    expect(keys(ui)).to_have_count(50)
+    client.produce("clicks", 0, [Record(b"", b"new")])
+    expect(ui.figure("Records")).to_have_text("61")
+    ui.page.route("**/clicks/search", lambda route: route.abort(), times=1)
+    with ui.page.expect_event("requestfailed"):
+        button(ui.main, "Follow").click()
+    expect(keys(ui).first).to_have_text("new")
+
+
 def test_a_topic_is_added_written_configured_extended_and_deleted(ui):
     ui.open("/kafka-topics")
     ui.act("Add topic", {"Name": "prices", "Virtual host": "/", "Cleanup": "compact"})

@@ -1,7 +1,7 @@
 // Reads a topic step by step, and adds its new records while it is followed.
 
 import { signal } from "@preact/signals";
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { api } from "../api/client";
 import type { Content } from "../messages/model";
 import { type Topic, topicPath } from "./model";
@@ -45,6 +45,7 @@ interface Arrivals extends Step {
 }
 
 const recordsPerRun = 50;
+const followRetryMs = 2000;
 export const maxFollowed = 200;
 const nothingYet: Step = { records: [], searched: 0, remaining: 0, failed_partitions: [] };
 
@@ -131,5 +132,10 @@ export function useArrivals(topic: Topic, query: object, ends: unknown) {
       }),
     (error) => setArrivals({ ...arrivals, mark, error }),
   );
+  useEffect(() => {
+    if (!arrivals.error || arrivals.mark === undefined) return;
+    const timer = setTimeout(() => setArrivals({ ...arrivals, mark: undefined }), followRetryMs);
+    return () => clearTimeout(timer);
+  }, [arrivals]);
   return arrivals;
 }
