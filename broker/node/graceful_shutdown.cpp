@@ -28,24 +28,24 @@ std::future<Answer> answer_to(auto&& ask) {
   return answer;
 }
 
-Leaving step(NodeInspector& inspector, Leaving own) {
+Leaving step(NodeId self, NodeInspector& inspector, Leaving own) {
   auto others = answer_to<std::map<NodeId, Leaving>>(
       [&](auto done) { inspector.collect_leaving(std::move(done)); });
   auto groups = answer_to<std::vector<inspect::Group>>(
       [&](auto done) { inspector.collect("", inspect::Done<inspect::Group>(std::move(done))); });
-  return cluster::next_step(inspector.self_id(), own, groups.get(), others.get());
+  return cluster::next_step(self, own, groups.get(), others.get());
 }
 
 }  // namespace
 
-void await_leave(NodeInspector& inspector, Health& health, Milliseconds timeout) {
+void await_leave(NodeId self, NodeInspector& inspector, Health& health, Milliseconds timeout) {
   const auto deadline = Clock::now() + timeout;
   bool told = false;
   Leaving own = Leaving::waiting;
   // The other nodes must see this node's claim before it queries theirs.
   for (health.set_leaving(own); own != Leaving::gone && Clock::now() < deadline;
        health.set_leaving(own)) {
-    const Leaving next = step(inspector, own);
+    const Leaving next = step(self, inspector, own);
     if (next == Leaving::waiting && !std::exchange(told, true))
       runtime::log_info(
           "shutdown is delayed for up to {} ms, because a group would lose its quorum without this "

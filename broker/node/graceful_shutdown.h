@@ -9,6 +9,6 @@
 namespace warren {
 
 // Blocks for at most about `patience`. Main thread. REQUIRES: the node has served.
-void await_leave(NodeInspector& inspector, Health& health, Milliseconds timeout);
+void await_leave(NodeId self, NodeInspector& inspector, Health& health, Milliseconds timeout);
 
 }  // namespace warren

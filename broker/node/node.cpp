@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <functional>
 #include <utility>
 
 #include "broker/auth/http_basic.h"
@@ -343,7 +344,8 @@ void Node::start_service() {
   contexts_ = std::make_shared<service::ReactorContexts>(
       parts, front_end_settings(settings_), login_chains_->clients, backend_->backend().memory());
   for (const std::shared_ptr<service::ReactorContext>& context : contexts_->all())
-    context->find_readers = kafka::reader_search(*context, *inspector_);
+    context->find_readers = kafka::reader_search(
+        *context, std::bind_front(&NodeInspector::has_subscriptions, inspector_.get()));
   metrics_->on_serving(*contexts_);
   std::vector<std::unique_ptr<inspect::LaneSampler>> samplers;
   for (std::size_t i = 0; i < reactors_->size(); ++i)
@@ -514,7 +516,8 @@ void Node::stop_serving() {
   const auto deadline = std::chrono::steady_clock::now() + settings_.shutdown_timeout;
   jobs_.reset();
   if (readiness_) readiness_->stop();
-  if (readiness_ && belongs) await_leave(*inspector_, health_, settings_.shutdown_timeout / 2);
+  if (readiness_ && belongs)
+    await_leave(status_.self, *inspector_, health_, settings_.shutdown_timeout / 2);
   // While clients are served: the others lead by the time that these look for another node.
   if (backend_ && belongs) backend_->hand_over(settings_.shutdown_timeout / 4);
   if (backend_ && belongs) backend_->pause_consumers();

@@ -1,7 +1,10 @@
 #include "broker/inspect/node/folded_topics.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <map>
 #include <set>
+#include <string_view>
 #include <utility>
 
 namespace warren::inspect {
@@ -29,7 +32,12 @@ void add_partition_row(Queue& sum, const Queue& row) {
   sum.ages.ready_ms = std::max(sum.ages.ready_ms, row.ages.ready_ms);
   sum.ages.unacknowledged_ms = std::max(sum.ages.unacknowledged_ms, row.ages.unacknowledged_ms);
   sum.ages.head_timestamp.reset();
-  sum.log.unsent.reset();
+  std::optional<QueueLog>& log = sum.log.unsent;
+  if (const std::optional<QueueLog>& other = row.log.unsent; log && other)
+    log = QueueLog{.lag = std::max(log->lag, other->lag),
+                   .is_behind = log->is_behind || other->is_behind};
+  else
+    log.reset();
 }
 
 }  // namespace
@@ -71,6 +79,22 @@ std::vector<Queue> folded_rows(const catalog::Snapshot& catalog, std::vector<Que
       sums.push_back(std::move(row));
   }
   return sums;
+}
+
+bool may_count_a_client_twice(const Queue& folded_row) {
+  return folded_row.topic_partitions.unsent > 0 && folded_row.consumers > 1;
+}
+
+void count_clients_once(const catalog::Snapshot& catalog, std::span<const LogReader> readers,
+                        std::span<Queue> rows) {
+  std::map<catalog::TopicId, std::set<std::pair<std::string_view, std::string_view>>> connections;
+  for (const LogReader& reader : readers)
+    if (const auto* place = catalog.topics().streams.find(reader.stream))
+      connections[place->super_stream].emplace(reader.node, reader.connection);
+  for (Queue& row : rows)
+    if (const auto* place = catalog.topics().streams.find(row.id);
+        place != nullptr && may_count_a_client_twice(row))
+      row.consumers = std::max<std::size_t>(1, connections[place->super_stream].size());
 }
 
 }  // namespace warren::inspect

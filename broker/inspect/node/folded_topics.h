@@ -8,6 +8,7 @@
 
 #include "broker/catalog/topics/topic_directory.h"
 #include "broker/inspect/listings.h"
+#include "broker/inspect/log/log_state.h"
 
 namespace warren::inspect {
 
@@ -23,5 +24,9 @@ CatalogQueues folded(const catalog::Snapshot& catalog,
                      std::span<const catalog::QueueInfo* const> queues);
 // REQUIRES: the rows of a topic's streams are adjacent.
 std::vector<Queue> folded_rows(const catalog::Snapshot& catalog, std::vector<Queue> rows);
+bool may_count_a_client_twice(const Queue& folded_row);
+// Sets the consumers of such rows to the number of connections that read any partition.
+void count_clients_once(const catalog::Snapshot& catalog, std::span<const LogReader> readers,
+                        std::span<Queue> rows);
 
 }  // namespace warren::inspect

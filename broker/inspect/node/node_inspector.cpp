@@ -56,6 +56,21 @@ std::vector<QueueIndex::Queue> unfolded_batch(const catalog::Snapshot& catalog,
   return batch;
 }
 
+inspect::Done<inspect::Queue> folding_topics(inspect::LogListings& logs,
+                                             QueueIndex::Catalog catalog,
+                                             inspect::Done<inspect::Queue> done) {
+  return [&logs, catalog = std::move(catalog),
+          done = std::move(done)](std::vector<inspect::Queue> rows) mutable {
+    rows = inspect::folded_rows(*catalog, std::move(rows));
+    if (std::ranges::none_of(rows, inspect::may_count_a_client_twice)) return done(std::move(rows));
+    logs.all_readers([catalog, rows = std::move(rows), done = std::move(done)](
+                         const std::vector<inspect::LogReader>& readers) mutable {
+      inspect::count_clients_once(*catalog, readers, rows);
+      done(std::move(rows));
+    });
+  };
+}
+
 Query query_of(QueryKind asked, const inspect::Scope& scope) {
   return {std::to_underlying(asked), scope.sampling.value_or(inspect::Sampling()), scope.vhost};
 }
@@ -252,11 +267,8 @@ void NodeInspector::select(const inspect::Scope& scope, inspect::QueueChoice cho
                                   inspect::Done<inspect::Queue> fetched) {
              auto batch = first_batch(*queues, positions);
              if (!folds) return fetch_rows(catalog, scope, std::move(batch), std::move(fetched));
-             auto fold = [catalog,
-                          fetched = std::move(fetched)](std::vector<inspect::Queue> rows) mutable {
-               fetched(inspect::folded_rows(*catalog, std::move(rows)));
-             };
-             fetch_rows(catalog, scope, unfolded_batch(*catalog, batch), std::move(fold));
+             fetch_rows(catalog, scope, unfolded_batch(*catalog, batch),
+                        folding_topics(logs_, catalog, std::move(fetched)));
            };
            done({chosen.seen, chosen.matching, queues->size(), fetch});
          });
@@ -347,6 +359,23 @@ void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::
                                  });
   };
   gather_clients<inspect::Consumer>(query, legacy::consumers, std::move(tell));
+}
+
+void NodeInspector::has_subscriptions(const catalog::QueueInfo& stream, Done<bool> done) {
+  Query query = query_of(QueryKind::consumers, stream.vhost);
+  query.queues = {stream.id};
+  gather_.poll<inspect::Consumer>(query, [vhost = stream.vhost, name = stream.name,
+                                          done = std::move(done)](
+                                             const std::vector<inspect::Consumer>& rows,
+                                             const std::vector<std::string>& missing) {
+    const bool is_read = std::ranges::any_of(rows, [&](const inspect::Consumer& row) {
+      return row.is_subscription() && row.vhost == vhost && row.queue == name;
+    });
+    if (is_read || missing.empty()) return done(is_read);
+    done(fail(ReplyCode::internal_error,
+              "cannot tell whether stream '" + name + "' is in use, because " + missing.front() +
+                  " did not answer: try again when it is back or declared dead"));
+  });
 }
 
 // Released nodes close one connection at a time.

@@ -42,12 +42,13 @@ class NodeInspector final : public inspect::Inspector {
   inspect::LinkBoard& link_board() { return links_; }
   // Collects the shutdown progress of all other reachable nodes.
   void collect_leaving(std::function<void(std::map<NodeId, cluster::Leaving>)> done);
-  NodeId self_id() const { return status_.self; }
   // Closes a connection on any node. `done` receives whether it existed.
   void close_connection(const std::string& name, const std::string& reason,
                         std::function<void(bool)> done);
   void close_connections_of(const std::string& user, const std::string& reason,
                             std::function<void()> done);
+  // Whether a client without channels reads the stream. Error: 541, a node did not answer.
+  void has_subscriptions(const catalog::QueueInfo& stream, Done<bool> done);
   // Drains or revives any node. Error: 541.
   void set_drained(const std::string& node, bool drained, Done<void> done);
   // If vhosts or users have limits, queries the other nodes for their clients' usage, so that this
@@ -108,6 +109,7 @@ class NodeInspector final : public inspect::Inspector {
 
  private:
   using Chosen = inspect::Page<QueueIndex::Queue>;
+  NodeId self_id() const { return status_.self; }
   // `done` runs on the worker. The catalog is null while the node has none.
   void choose(const inspect::Scope& scope, const inspect::QueueChoice& choice,
               std::move_only_function<void(QueueIndex::Catalog, Chosen)> done);

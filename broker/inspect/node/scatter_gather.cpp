@@ -51,6 +51,15 @@ std::vector<inspect::SilentNode> ScatterGather::silent_nodes() const {
   return rows;
 }
 
+std::vector<std::string> ScatterGather::missing_nodes(const Answers& got) const {
+  std::vector<std::string> names;
+  if (const auto catalog = status_.catalog())
+    catalog->for_each_node([&](const catalog::NodeInfo& node) {
+      if (!node.away() && !got.nodes.contains(node.name)) names.push_back(node.name);
+    });
+  return names;
+}
+
 // Every release answers a query of an unknown version at once, without involving a reactor.
 void ScatterGather::probe(inspect::Done<NodeId> done) {
   struct Probes {

@@ -42,6 +42,14 @@ class ScatterGather {
   // Released nodes add their answer to `released_kind`.
   template <typename Row>
   void counts(const Query& query, std::string released_kind, inspect::Done<Row> done);
+  // Also tells which members have not answered, except for those that are declared dead.
+  template <typename Row>
+  void poll(const Query& query,
+            std::function<void(std::vector<Row>, std::vector<std::string>)> done) {
+    ask(query, [this, done = std::move(done)](const Answers& got) {
+      done(joined<Row>(got.parts, inspect::Form::full), missing_nodes(got));
+    });
+  }
 
  private:
   struct Answers {
@@ -49,6 +57,7 @@ class ScatterGather {
     std::set<std::string> nodes;  // the nodes that answered
     bool some_are_released = false;
   };
+  std::vector<std::string> missing_nodes(const Answers& got) const;
   // On the worker.
   void ask(const proto::InspectRequest& request, Milliseconds time_limit,
            inspect::Done<std::string> done);

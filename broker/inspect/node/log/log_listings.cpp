@@ -121,6 +121,12 @@ Done<Consumer> LogListings::adding_lag(Done<Consumer> done) {
   };
 }
 
+void LogListings::all_readers(Done<LogReader> done) {
+  gather_.counts<LogReader>({.asked = std::to_underlying(QueryKind::log_readers),
+                             .measure = std::to_underlying(Readers::all)},
+                            std::move(done));
+}
+
 void LogListings::ask_states(std::vector<QueueId> streams, LogDetail detail, Done<LogState> done) {
   if (streams.empty()) return done({});
   gather_.counts<LogState>(

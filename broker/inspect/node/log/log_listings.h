@@ -29,6 +29,8 @@ class LogListings {
   // sent unless a row concerns a stream.
   Done<Queue> adding_lag(Done<Queue> done);
   Done<Consumer> adding_lag(Done<Consumer> done);
+  // Of all streams and protocols.
+  void all_readers(Done<LogReader> done);
 
  private:
   void ask_states(std::vector<QueueId> streams, LogDetail detail, Done<LogState> done);

@@ -137,14 +137,21 @@ void add_failing_cleanups(const catalog::Snapshot& catalog, const Request& reque
   }
 }
 
-awaitable<std::vector<inspect::Problem>> incomplete_topics(Context& context,
-                                                           const Request& request) {
+awaitable<std::vector<inspect::Problem>> problems_of_topics(Context& context,
+                                                            const Request& request) {
   const auto catalog = context.catalog();
   if (!catalog) co_return std::vector<inspect::Problem>();
+  const auto sees = [&](const std::string& vhost) {
+    return may_look_into(*catalog, request, vhost);
+  };
+  auto limited =
+      co_await aside(context.inspector, [&] { return kafka::limited_partitions(*catalog, sees); });
+  const auto states = co_await partition_states(context, std::move(limited));
   co_return co_await aside(context.inspector, [&] {
-    return kafka::topic_problems(*catalog, [&](const std::string& vhost) {
-      return may_look_into(*catalog, request, vhost);
-    });
+    std::vector<inspect::Problem> problems = kafka::topic_problems(*catalog, sees);
+    for (inspect::Problem& problem : kafka::full_partitions(*catalog, states))
+      problems.push_back(std::move(problem));
+    return problems;
   });
 }
 
@@ -153,7 +160,7 @@ awaitable<Response> get_problems(Context& context, Request request) {
   std::vector<inspect::Problem> problems = find_problems(co_await observe(context, request));
   for (inspect::Problem& problem : co_await kafka_group_problems(context, request))
     problems.push_back(std::move(problem));
-  for (inspect::Problem& problem : co_await incomplete_topics(context, request))
+  for (inspect::Problem& problem : co_await problems_of_topics(context, request))
     problems.push_back(std::move(problem));
   if (const auto catalog = context.catalog(); catalog && request.is_monitor())
     add_failing_cleanups(*catalog, request, problems);

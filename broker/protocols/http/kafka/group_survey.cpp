@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "broker/catalog/topics/topic_directory.h"
 #include "broker/config/settings.h"
 #include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/awaitables.h"
@@ -21,7 +22,7 @@ namespace {
 
 using boost::asio::awaitable;
 
-constexpr Milliseconds group_listing_time{1000};
+constexpr Milliseconds group_listing_time{1000}, incomplete_group_survey_reuse{5000};
 constexpr std::size_t group_offsets_per_ms_of_reuse = 2, max_group_survey_reuse_ms = 10'000;
 
 std::map<QueueId, inspect::QueueLog> slowest_group_lags(
@@ -38,27 +39,35 @@ std::map<QueueId, inspect::QueueLog> slowest_group_lags(
   return partitions;
 }
 
+awaitable<void> add_group_lags(Context& context, std::shared_ptr<const KafkaGroupSurvey>& groups,
+                               std::vector<inspect::Queue>& rows) {
+  const auto catalog = context.catalog();
+  for (inspect::Queue& row : rows) {
+    if (!row.log.unsent) continue;
+    if (!groups) groups = co_await recent_group_survey(context);
+    if (!groups || !catalog) co_return;
+    groups->add_lag(row, row.id);
+    if (row.topic_partitions.unsent == 0) continue;
+    if (const auto topic = catalog::find_topic(*catalog, row.vhost, row.name))
+      for (const catalog::QueueInfo* stream : topic->streams())
+        groups->add_lag(row, stream->id);
+  }
+}
+
 }  // namespace
 
-void KafkaGroupSurvey::add_lag(inspect::Queue& row) const {
-  const auto found = partitions.find(row.id);
+void KafkaGroupSurvey::add_lag(inspect::Queue& row, QueueId stream) const {
+  const auto found = partitions.find(stream);
   auto& log = row.log.unsent;
   if (!log || found == partitions.end()) return;
   log->lag = std::max(log->lag, found->second.lag);
   log->is_behind |= found->second.is_behind;
 }
 
-void add_group_lags(inspect::QueueSelection& selection,
-                    std::shared_ptr<const KafkaGroupSurvey> groups) {
-  if (!groups) return;
-  selection.fetch = [groups = std::move(groups), fetch = std::move(selection.fetch)](
-                        std::span<const std::size_t> positions,
-                        inspect::Done<inspect::Queue> done) {
-    fetch(positions, [groups, done = std::move(done)](std::vector<inspect::Queue> rows) mutable {
-      for (inspect::Queue& row : rows)
-        groups->add_lag(row);
-      done(std::move(rows));
-    });
+std::function<awaitable<void>(std::vector<inspect::Queue>&)> group_lag_adder(Context& context) {
+  return [&context, groups = std::shared_ptr<const KafkaGroupSurvey>()](
+             std::vector<inspect::Queue>& rows) mutable {
+    return add_group_lags(context, groups, rows);
   };
 }
 
@@ -96,8 +105,9 @@ awaitable<std::expected<KafkaGroupSurvey, Response>> survey_groups(Context& cont
     std::size_t offsets = 0;
     for (const kafka::GroupDescription& group : listing->groups)
       offsets += group.offsets.size();
-    const Milliseconds reuse(
+    Milliseconds reuse(
         std::min(offsets / group_offsets_per_ms_of_reuse, max_group_survey_reuse_ms));
+    if (!listing->is_complete) reuse = std::max(reuse, incomplete_group_survey_reuse);
     auto partitions = slowest_group_lags(listing->groups, states);
     return KafkaGroupSurvey{kafka::summarize_groups(std::move(listing->groups), states),
                             listing->is_complete, runtime::boot_now() + reuse,

@@ -4,6 +4,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <cstddef>
 #include <expected>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -24,8 +25,8 @@ struct KafkaGroupSurvey {
   BootTime valid_until{};                             // for recent_group_survey()
   std::map<QueueId, inspect::QueueLog> partitions{};  // with the lag of the slowest group
 
-  // Raises the lag of a stream's row to that of its slowest group.
-  void add_lag(inspect::Queue& row) const;
+  // Raises the lag of a stream's row, or of its topic's, to that of its slowest group.
+  void add_lag(inspect::Queue& row, QueueId stream) const;
 };
 
 // Error: 503, the node serves no clients.
@@ -40,13 +41,14 @@ boost::asio::awaitable<std::vector<inspect::LogState>> partition_states(
 boost::asio::awaitable<std::expected<KafkaGroupSurvey, Response>> survey_groups(
     Context& context, std::optional<std::string> vhost, kafka::GroupDetail detail);
 
-// The groups of all vhosts. With many offsets, the result may be up to ten seconds old. It is null
-// if no node has Kafka enabled, or this node serves no clients.
+// The groups of all vhosts. With many offsets or a silent leader, the result may be up to ten
+// seconds old. It is null if no node has Kafka enabled, or this node serves no clients.
 boost::asio::awaitable<std::shared_ptr<const KafkaGroupSurvey>> recent_group_survey(
     Context& context);
-// Applies KafkaGroupSurvey::add_lag() to the rows that are fetched. `groups` may be null.
-void add_group_lags(inspect::QueueSelection& selection,
-                    std::shared_ptr<const KafkaGroupSurvey> groups);
+// Returns a function that adds the lag of groups to the batches of one listing. It takes one
+// survey, at the first row of a stream. `context` must outlive it.
+std::function<boost::asio::awaitable<void>(std::vector<inspect::Queue>&)> group_lag_adder(
+    Context& context);
 
 // With members and offsets; nothing if there is no such group. Errors: 400, 404 and 503.
 boost::asio::awaitable<std::expected<std::optional<kafka::GroupDescription>, Response>>

@@ -22,11 +22,12 @@ using Batch = std::vector<inspect::Queue>;
 using Order = std::vector<std::size_t>;  // positions in the selection
 
 // Fetches the next batch of rows, starting at order[first].
-awaitable<Batch> fetch(const inspect::QueueSelection& queues, const Order& order,
-                       std::size_t first) {
+awaitable<Batch> fetch(const QueueListing& listing, const Order& order, std::size_t first) {
   if (first == order.size()) co_return Batch();
-  co_return co_await await_value<Batch>(
-      [&](auto done) { queues.fetch(std::span(order).subspan(first), std::move(done)); });
+  Batch batch = co_await await_value<Batch>(
+      [&](auto done) { listing.queues.fetch(std::span(order).subspan(first), std::move(done)); });
+  if (listing.complete) co_await listing.complete(batch);
+  co_return batch;
 }
 
 class QueueStream final : public BodyStream {
@@ -38,7 +39,7 @@ class QueueStream final : public BodyStream {
         batch_(std::move(first)) {}
 
   awaitable<std::optional<Piece>> next(inspect::Inspector& inspector) override {
-    if (batch_.empty()) batch_ = co_await fetch(listing_.queues, order_, writer_.written());
+    if (batch_.empty()) batch_ = co_await fetch(listing_, order_, writer_.written());
     co_return co_await aside(inspector, [this] { return write_piece(); });
   }
   // The selection has a pointer for each queue.
@@ -82,9 +83,9 @@ awaitable<Batch> sort_page(inspect::Inspector& inspector, const QueueListing& li
       return true;
     });
     if (is_sorted) break;
-    batch = co_await fetch(listing.queues, order, keys.size());
+    batch = co_await fetch(listing, order, keys.size());
   }
-  if (!has_all) co_return co_await fetch(listing.queues, order, 0);
+  if (!has_all) co_return co_await fetch(listing, order, 0);
   Batch page;
   for (const std::size_t position : order)
     page.push_back(std::move(batch[position]));
@@ -97,7 +98,7 @@ awaitable<Response> queue_listing_response(inspect::Inspector& inspector, QueueL
   const RowCounts counts{listing.queues.seen, listing.queues.matching};
   Order order(listing.queues.count);
   std::iota(order.begin(), order.end(), std::size_t{0});
-  Batch batch = co_await fetch(listing.queues, order, 0);
+  Batch batch = co_await fetch(listing, order, 0);
   if (!listing.is_page) batch = co_await sort_page(inspector, listing, order, std::move(batch));
   if (batch.size() < order.size())
     co_return Response{.rest = std::make_shared<QueueStream>(std::move(listing), std::move(order),

@@ -5,6 +5,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/json/object.hpp>
 #include <functional>
+#include <vector>
 
 #include "broker/inspect/inspector.h"
 #include "broker/protocols/http/listing.h"
@@ -18,6 +19,8 @@ struct QueueListing {
   bool is_page = false;
   ListQuery query;
   std::function<boost::json::object(const inspect::Queue&)> json_of;  // any thread
+  // Is applied to each batch of rows. It may be null.
+  std::function<boost::asio::awaitable<void>(std::vector<inspect::Queue>&)> complete{};
 };
 
 // REQUIRES: `inspector` outlives the coroutine.

@@ -120,7 +120,7 @@ awaitable<Response> one_queue(Context& context, Request request) {
   if (found.rows.empty()) co_return not_found();
   if (found.rows.front().log.unsent)
     if (const auto groups = co_await recent_group_survey(context))
-      groups->add_lag(found.rows.front());
+      groups->add_lag(found.rows.front(), found.rows.front().id);
   json::object out = queue_json(found.rows.front(), *stats, true);
   if (stats->on) {
     scope.queue = request.at("name");
@@ -151,12 +151,18 @@ bool names_only_totals(const ListQuery& query) {
   return true;
 }
 
-inspect::Measure measure_named(std::string_view column) {
+bool shows_lag(const ListQuery& query) {
+  const std::string named = query.columns + "," + query.sort;
+  return query.columns.empty() || named.contains("max_offset_lag") || named.contains("behind");
+}
+
+// The consumers of a folded topic are not the sum of its partitions'.
+inspect::Measure measure_named(std::string_view column, bool folds) {
   using enum inspect::Measure;
   if (column == "messages") return messages;
   if (column == "messages_ready") return ready;
   if (column == "messages_unacknowledged") return unacknowledged;
-  return column == "consumers" ? consumers : none;
+  return column == "consumers" && !folds ? consumers : none;
 }
 
 // If the order depends only on names or on one count, rows are built only for the requested page.
@@ -164,11 +170,11 @@ awaitable<Response> list_queues(Context& context, Request request, bool detailed
   inspect::Inspector& inspector = context.inspector;
   const auto query = ListQuery::of(request);
   if (!query) co_return query.error();
+  const bool folds = request.query_value("fold_topics") == "true";
   const inspect::Measure measure =
-      query->cuts ? measure_named(query->sort) : inspect::Measure::none;
+      query->cuts ? measure_named(query->sort, folds) : inspect::Measure::none;
   const bool chosen_early = query->sort.empty() || query->sort == "name" ||
                             query->sort == "vhost" || measure != inspect::Measure::none;
-  const bool folds = request.query_value("fold_topics") == "true";
   const std::size_t queues = inspector.own_status().queues;
   auto stats = Stats::of(request, runtime::wall_ms_now(),
                          chosen_early && !folds ? std::min(queues, query->count()) : queues);
@@ -190,12 +196,12 @@ awaitable<Response> list_queues(Context& context, Request request, bool detailed
   scope.with_ages = stats->on;
   auto selection = co_await await_value<inspect::QueueSelection>(
       [&](auto done) { inspector.select(scope, std::move(choice), std::move(done)); });
-  if (stats->on) add_group_lags(selection, co_await recent_group_survey(context));
   const auto json_of = [stats = *stats, detailed](const inspect::Queue& queue) {
     return queue_json(queue, stats, detailed);
   };
-  co_return co_await queue_listing_response(inspector,
-                                            {std::move(selection), chosen_early, *query, json_of});
+  QueueListing listing{std::move(selection), chosen_early, *query, json_of};
+  if (shows_lag(*query)) listing.complete = group_lag_adder(context);
+  co_return co_await queue_listing_response(inspector, std::move(listing));
 }
 
 // The member's state as the group's leader sees it.

@@ -67,22 +67,18 @@ void search_groups(service::ReactorContext& context, QueueId stream, const Done<
 
 }  // namespace
 
-service::ReactorContext::ReaderSearch reader_search(service::ReactorContext& context,
-                                                    inspect::Inspector& inspector) {
-  return [&context, &inspector](const catalog::QueueInfo& stream, Done<bool> done) {
-    auto listed = runtime::posting<bool>(
-        context.reactor(), [&context, id = stream.id, done = std::move(done)](bool is_read) {
+service::ReactorContext::ReaderSearch reader_search(
+    service::ReactorContext& context, service::ReactorContext::ReaderSearch ask_nodes) {
+  return [&context, ask_nodes = std::move(ask_nodes)](const catalog::QueueInfo& stream,
+                                                      Done<bool> done) {
+    auto listed = runtime::posting<Result<bool>>(
+        context.reactor(),
+        [&context, id = stream.id, done = std::move(done)](const Result<bool>& is_read) {
           if (context.is_stopped()) return done(std::unexpected(service::shutdown_error()));
-          if (is_read) return done(true);
+          if (!is_read || *is_read) return done(is_read);
           search_groups(context, id, done);
         });
-    inspect::Scope scope(stream.vhost);
-    scope.queue = stream.name;
-    inspector.collect(scope,
-                      inspect::Done<inspect::Consumer>(
-                          [listed = std::move(listed)](const std::vector<inspect::Consumer>& rows) {
-                            listed(std::ranges::any_of(rows, &inspect::Consumer::is_subscription));
-                          }));
+    ask_nodes(stream, std::move(listed));
   };
 }
 

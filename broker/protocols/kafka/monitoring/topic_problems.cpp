@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -9,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/catalog/policy/queue_settings.h"
 #include "broker/catalog/topics/guarded_topics.h"
 #include "broker/catalog/topics/leader_epochs.h"
 #include "broker/protocols/kafka/monitoring/enabled_nodes.h"
@@ -122,6 +124,46 @@ std::vector<inspect::Problem> topic_problems(
     problems.push_back({.kind = "missing_partition",
                         .summary = fmt::format("In all, {} topics are incomplete.", count),
                         .action = "Repair those that are named, and repeat the diagnosis."});
+  return problems;
+}
+
+std::vector<QueueId> limited_partitions(const catalog::Snapshot& catalog,
+                                        const std::function<bool(const std::string&)>& sees_vhost) {
+  std::vector<QueueId> streams;
+  if (!catalog.policies()->set("max-length-bytes")) return streams;
+  catalog.visit_queues([&](const catalog::QueueInfo& queue) {
+    if (compacted_topic_limit(queue, *catalog.policies()) && sees_vhost(queue.vhost))
+      streams.push_back(queue.id);
+  });
+  std::ranges::sort(streams);
+  return streams;
+}
+
+std::vector<inspect::Problem> full_partitions(const catalog::Snapshot& catalog,
+                                              std::span<const inspect::LogState> states) {
+  constexpr const char* action =
+      "Raise max-length-bytes in the operator policy, or delete keys. Tombstones count until the "
+      "topic's delete.retention.ms has passed.";
+  std::vector<inspect::Problem> problems;
+  std::size_t count = 0;
+  for (const inspect::LogState& state : states) {
+    const catalog::QueueInfo* info = catalog.queue(state.stream);
+    const auto limit =
+        info == nullptr ? std::nullopt : compacted_topic_limit(*info, *catalog.policies());
+    if (!limit || state.bytes < *limit) continue;
+    if (++count > max_named_topic_problems) continue;
+    problems.push_back({.kind = "partition_full",
+                        .summary = fmt::format("The compacted partition '{}' in vhost '{}' has {} "
+                                               "bytes, and refuses producers from {} on.",
+                                               state.queue, state.vhost, state.bytes, *limit),
+                        .action = action,
+                        .vhost = state.vhost,
+                        .queue = state.queue});
+  }
+  if (count > max_named_topic_problems)
+    problems.push_back({.kind = "partition_full",
+                        .summary = fmt::format("In all, {} compacted partitions are full.", count),
+                        .action = action});
   return problems;
 }
 
