@@ -5,11 +5,12 @@ import released
 from fleet import Fleet, Node
 from kafka_client import METADATA, KafkaClient
 from kafka_cluster import KAFKA_OFFSET
-from kafka_peer import SASL_HANDSHAKE, Closed
+from kafka_peer import SASL_HANDSHAKE, Closed, Record
 from kafka_scram import scram_accepts
 from secret_test import released_server
 from warren_cluster import wait_until
 
+POLICY_VIOLATION = 44
 QUIET = "prometheus.tcp.port = none"
 # The order of the bindings, and not the names, gives the partitions.
 PARTITIONS = ["orders-west", "orders-east"]
@@ -66,6 +67,26 @@ def check_that_level_5_is_awaited(client: KafkaClient) -> None:
     assert client.factor_of("single.early") == 3
 
 
+def check_that_a_full_partition_refuses_alike(client: KafkaClient, new: Node, old: Node) -> None:
+    """The next offset of a released leader shows what its replica has stored."""
+    def lead(node: Node) -> None:
+        new.ctl("transfer_leadership", "single.full-0", node.name)
+        wait_until(lambda: new.queue("single.full-0")["leader"] == node.name)
+
+    def offer(sequence: int) -> tuple[int, int]:
+        return client.offer("single.full", 0, [Record(bytes(1000), b"%d" % sequence)],
+                            producer_id=8, producer_epoch=0, base_sequence=sequence)
+
+    client.create_topic("single.full", settings={"cleanup.policy": "compact"})
+    lead(new)
+    new.ctl("set_operator_policy", "full", "full", '{"max-length-bytes": 1500}')
+    assert [offer(0), offer(1), offer(2)] == [(0, 0), (0, 1), (POLICY_VIOLATION, -1)]
+    new.ctl("clear_operator_policy", "full")
+    lead(old)
+    assert client.produce("single.full", 0, [Record(b"", b"next")]) == 2
+    assert offer(2) == (0, 3)
+
+
 def test_kafka_waits_for_level_4_and_then_has_the_old_streams(fleet: Fleet) -> None:
     one, two, three = fleet.start(3, QUIET, server=released_server())
 
@@ -87,6 +108,7 @@ def test_kafka_waits_for_level_4_and_then_has_the_old_streams(fleet: Fleet) -> N
             wait_until(lambda: len(client.brokers()) == 1, what="the upgraded node's address")
         if released.LEVEL == 4:
             check_that_level_5_is_awaited(client)
+            check_that_a_full_partition_refuses_alike(client, one, three)
     publish(three, "mixed")
     check_that_scram_waits(one, three)
     upgrade(two)

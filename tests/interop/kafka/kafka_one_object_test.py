@@ -1,16 +1,19 @@
 """What the operations on queues, exchanges and policies do to a topic."""
 
 import os
+import time
 
 import pika
 import pytest
+import timing
 from amqp10_peer import symbol
 from kafka_client import FETCH, KafkaClient, one_partition
+from kafka_cluster import KafkaCluster
 from kafka_peer import Record
 from management import Management
 from proton import Message
 from stream_peer import Code, StreamPeer, sub_entry
-from warren_cluster import wait_until
+from warren_cluster import HTTP_OFFSET, wait_until
 
 POLICY_VIOLATION = 44
 STREAM = {"x-queue-type": "stream"}
@@ -84,6 +87,61 @@ def test_a_full_compacted_topic_takes_only_tombstones(kafka, channel, streams, s
     kafka.produce(name, 0, [Record(None, b"1"), Record(None, b"2")], attributes=1)
     wait_until(lambda: kafka.offer(name, 0, large(b"new"))[0] == 0, what="the cleaner")
     assert [one.key for one in kafka.read(name, 0, 7) if one.value] == [b"0", b"new"]
+
+
+def test_the_cleaner_starts_before_the_limit_with_default_timers():
+    with KafkaCluster(nodes=1) as cluster, KafkaClient(cluster.kafka_address(1)) as kafka:
+        cluster.wait_for_leaders(1)
+        api = Management(cluster.port(1) + HTTP_OFFSET)
+        kafka.create_topic("hot", 1, {"cleanup.policy": "compact"})
+        api.do("PUT", "operator-policies/%2F/hot", {
+            "pattern": "hot", "apply-to": "queues", "definition": {"max-length-bytes": 100_000}})
+        began = time.monotonic()
+        for _ in range(6):
+            kafka.produce("hot", 0, large(b"key") * 70)
+            wait_until(lambda: api.get("warren/kafka/topics/%2F/hot")["records"] == 1)
+        assert time.monotonic() - began < 5 * 15, "each pass has waited for the interval"
+
+
+def test_tombstones_have_a_limit_too(api, kafka, set_policy, name):
+    kafka.create_topic(name, 1, {"cleanup.policy": "compact", "min.compaction.lag.ms": "3600000"})
+    set_policy("operator-policies", LIMIT)
+    tombstone = Record(None, b"key", [("large", bytes(1_000_000))])
+    assert [kafka.offer(name, 0, [tombstone])[0] for _ in range(18)] == [
+        *[0] * 17, POLICY_VIOLATION]
+    api.do("DELETE", f"warren/kafka/topics/%2F/{name}")
+
+
+def test_tombstones_fill_a_partition_only_until_they_expire(api, kafka, set_policy, name):
+    def is_reported():
+        return any(row["kind"] == "partition_full" and row.get("queue") == f"{name}-0"
+                   for row in api.get("warren/problems"))
+
+    kafka.create_topic(name, 1, {"cleanup.policy": "compact"})
+    set_policy("operator-policies", LIMIT)
+    kafka.produce(name, 0, [Record(None, b"%036d" % number) for number in range(100)])
+    wait_until(is_reported)
+    path = f"warren/kafka/topics/%2F/{name}"
+    assert "delete.retention.ms" in api.ask(
+        "POST", f"{path}/records", {"key": "a", "value": "b"}).body["reason"]
+    api.do("POST", f"{path}/settings", {"settings": {"delete.retention.ms": "1"}})
+    wait_until(lambda: kafka.offer(name, 0, large(b"new"))[0] == 0, what="room")
+    wait_until(lambda: not is_reported())
+
+
+def test_a_full_partition_confirms_the_ids_that_it_has(cluster, kafka, set_policy, name):
+    def send(*ids):
+        entry = sub_entry([bytes(Message(body=bytes(3000), inferred=True).encode())])
+        with StreamPeer(cluster.stream_address(3)) as client:
+            client.log_in()
+            client.declare_publisher(f"{name}-0", "named")
+            client.send_entries([(number, entry) for number in ids])
+            return all(outcome[1] == Code.OK for outcome in client.outcomes(len(ids)))
+
+    kafka.create_topic(name, 1, {"cleanup.policy": "compact"})
+    set_policy("operator-policies", LIMIT)
+    assert [send(1), send(1), send(2), send(1, 2)] == [True, True, False, True]
+    assert kafka.produce(name, 0, [Record(None, b"end")]) == 2
 
 
 def test_a_new_limit_cleans_or_trims_as_the_cleanup_policy_says(api, kafka, set_policy, name):
@@ -167,6 +225,18 @@ def test_other_overlaps_are_allowed_and_reported(api, kafka, user, name):
     assert f"'{name}-1' in vhost '/' for user '{name}'" in reported()
 
 
+def test_a_route_that_is_older_than_its_topic_is_reported(api, kafka, user, name):
+    for number, topic in ((8, f"{name}-2025"), (9, name)):
+        for kind, key in (("exchanges", "alternate-exchange"),
+                          ("queues", "x-dead-letter-exchange")):
+            user.do("PUT", f"{kind}/%2F/{name}-{number}",
+                    {"type": "direct", "durable": True, "arguments": {key: topic}})
+        kafka.create_topic(topic)
+    report = "".join(row["problem"] for row in api.get("warren/security-check"))
+    assert all(f"through {kind} '{name}-8'" in report for kind in ("exchange", "queue"))
+    assert f"{name}-9" not in report
+
+
 @pytest.mark.parametrize("protocol", ["http", "stream"])
 def test_bindings_do_not_decide_what_is_deleted(api, kafka, channel, streams, name, protocol):
     def delete(super_stream):
@@ -244,3 +314,37 @@ def test_a_group_uses_its_partitions_without_fetching(api, kafka, name):
     assert (delete(0), delete(1)) == (400, 200)
     kafka.leave(name, joined)
     assert delete(0) == 200
+
+
+def test_a_folded_topic_has_the_highest_lag_and_counts_a_client_once(api, kafka, name):
+    def figures():
+        for partition in range(3):
+            kafka.call(FETCH, 4, topics=one_partition(name, partition, offset=9 - partition))
+        [row] = api.get(f"queues?fold_topics=true&page=1&name={name}")["items"]
+        return row.get("consumers"), row.get("max_offset_lag")
+
+    kafka.create_topic(name, 3)
+    for partition in range(3):
+        kafka.produce(name, partition, [b"value"] * 10)
+    wait_until(lambda: figures() == (1, 3))
+    kafka.commit(name, name, 1, 4)
+    wait_until(lambda: figures() == (1, 6))
+
+
+@pytest.mark.timing
+def test_silent_nodes_stop_if_unused_but_do_not_delay_listings():
+    with KafkaCluster(nodes=3, settings=["node.dead_timeout_refused_ms=500"]) as cluster:
+        cluster.wait_for_leaders(1)
+        api = Management(cluster.port(1) + HTTP_OFFSET)
+        for queue, arguments in (("read", STREAM), ("kept", STREAM), ("plain", {})):
+            api.do("PUT", f"queues/%2F/{queue}", {"durable": True, "arguments": arguments})
+        deletion = "DELETE", "warren/queues/%2F/read?if-unused=true"
+        cluster.hang(3)
+        assert "is back or declared dead" in api.ask(*deletion).body["reason"]
+        cluster.kill(3)
+        wait_until(lambda: api.ask(*deletion).status == 200, what="the node to count as dead")
+        cluster.kill(2)
+        for query in ("page=1&name=plain", "columns=name,memory"):
+            began = time.monotonic()
+            api.get(f"queues?{query}")
+            assert time.monotonic() - began < timing.deadline(0.9)
