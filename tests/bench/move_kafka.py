@@ -9,8 +9,6 @@ below 50 MiB/s, or above 128 MiB of memory.
 import argparse
 import contextlib
 import os
-import pathlib
-import re
 import time
 
 import import_paths
@@ -37,16 +35,6 @@ def fill(kafka: ApacheKafka, mib: int, partitions: int) -> None:
     producer.flush()
 
 
-def peak_memory_mib(command: MoveCommand) -> float:
-    """Waits for its end. The figure of wait4() would include this process, from before exec()."""
-    status, peak_kib = pathlib.Path(f"/proc/{command.process.pid}/status"), 0
-    while command.process.poll() is None:
-        if found := re.search(r"VmHWM:\s*(\d+)", status.read_text()):
-            peak_kib = int(found[1])
-        time.sleep(0.01)
-    return peak_kib / 1024
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--mib", type=int, default=1024)
@@ -62,7 +50,7 @@ def main() -> None:
         began = time.monotonic()
         command = stack.enter_context(
             MoveCommand(warren.http_address(1), f"kafka://{kafka.address(1)}", "--no-wait"))
-        memory_mib = peak_memory_mib(command)
+        memory_mib = command.peak_memory_mib()
         rate = options.mib / (time.monotonic() - began)
         command.succeeds()
         assert warren.http(1, "/api/warren/kafka/topics/%2F/bench")["records"] == options.mib * 1024

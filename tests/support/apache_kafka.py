@@ -92,11 +92,14 @@ class ApacheKafka:
                                         for key, value in self.settings_of(node).items()))
             subprocess.run(java("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c",
                                 settings), check=True, capture_output=True)
-            with (self.data / f"node{node}.log").open("w") as log:
-                self.processes[node] = subprocess.Popen(
-                    java("kafka.Kafka", settings, options=BROKER_OPTIONS),
-                    stdout=log, stderr=log)
+            self.resume(node)
         return self
+
+    def resume(self, node: int) -> None:
+        with (self.data / f"node{node}.log").open("a") as log:
+            self.processes[node] = subprocess.Popen(
+                java("kafka.Kafka", self.data / f"node{node}.properties", options=BROKER_OPTIONS),
+                stdout=log, stderr=log)
 
     def kill(self, node: int) -> None:
         self.processes[node].kill()

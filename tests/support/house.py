@@ -5,6 +5,8 @@ import collections
 import concurrent.futures
 import contextlib
 import dataclasses
+import pathlib
+import re
 import subprocess
 import threading
 import time
@@ -101,6 +103,15 @@ class MoveCommand:
         status = self.process.wait(timeout)
         self.reader.join()
         return status
+
+    def peak_memory_mib(self) -> float:
+        """Waits for its end. The figure of wait4() would include this process, before exec()."""
+        status, peak_kib = pathlib.Path(f"/proc/{self.process.pid}/status"), 0
+        while self.process.poll() is None:
+            if found := re.search(r"VmHWM:\s*(\d+)", status.read_text()):
+                peak_kib = int(found[1])
+            time.sleep(0.01)
+        return peak_kib / 1024
 
     def succeeds(self, timeout: float = 120) -> None:
         assert self.end(timeout) == 0, self.output

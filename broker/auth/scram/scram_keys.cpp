@@ -61,17 +61,43 @@ std::string check_of(const catalog::UserInfo& user, std::string_view keys) {
   return hmac(ScramHash::sha256, user.hashing_algorithm + " " + user.password_hash, keys);
 }
 
+struct PasswordKeys {
+  std::string client, server;  // empty if OpenSSL refuses the parameters
+};
+
+PasswordKeys password_keys(ScramHash hash, std::string_view password, std::string_view salt,
+                           int iterations) {
+  std::string secret(size_of(hash), '\0');
+  if (PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), as_input(salt),
+                        static_cast<int>(salt.size()), iterations, algorithm_of(hash),
+                        static_cast<int>(secret.size()), as_output(secret)) != 1)
+    return {};
+  PasswordKeys keys{hmac(hash, secret, "Client Key"), hmac(hash, secret, "Server Key")};
+  OPENSSL_cleanse(secret.data(), secret.size());
+  return keys;
+}
+
+std::string xor_of(std::string bytes, std::string_view mask) {
+  for (std::size_t i = 0; i < bytes.size(); ++i)
+    bytes[i] = static_cast<char>(bytes[i] ^ mask[i]);
+  return bytes;
+}
+
 }  // namespace
 
 ScramKeys ScramKeys::derive(ScramHash hash, std::string_view password, std::string_view salt) {
-  std::string secret(size_of(hash), '\0');
-  CHECK(PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), as_input(salt),
-                          static_cast<int>(salt.size()), scram_iterations, algorithm_of(hash),
-                          static_cast<int>(secret.size()), as_output(secret)) == 1);
-  ScramKeys keys{std::string(salt), hashed(hash, hmac(hash, secret, "Client Key")),
-                 hmac(hash, secret, "Server Key")};
-  OPENSSL_cleanse(secret.data(), secret.size());
-  return keys;
+  const PasswordKeys keys = password_keys(hash, password, salt, scram_iterations);
+  CHECK(!keys.client.empty());
+  return {std::string(salt), hashed(hash, keys.client), keys.server};
+}
+
+std::optional<ScramAnswer> ScramAnswer::derive(ScramHash hash, std::string_view password,
+                                               std::string_view salt, int iterations,
+                                               std::string_view auth_message) {
+  const PasswordKeys keys = password_keys(hash, password, salt, iterations);
+  if (keys.client.empty()) return std::nullopt;
+  return ScramAnswer{xor_of(hmac(hash, hashed(hash, keys.client), auth_message), keys.client),
+                     hmac(hash, keys.server, auth_message)};
 }
 
 ScramKeys ScramKeys::decoy(std::string_view user, std::uint64_t cluster_id) {
@@ -81,9 +107,8 @@ ScramKeys ScramKeys::decoy(std::string_view user, std::uint64_t cluster_id) {
 bool ScramKeys::accepts(const ScramProof& proof) const {
   const std::size_t size = size_of(proof.hash);
   if (stored_key.size() != size || proof.client_proof.size() != size) return false;
-  std::string client_key = hmac(proof.hash, stored_key, proof.auth_message);
-  for (std::size_t i = 0; i < size; ++i)
-    client_key[i] = static_cast<char>(client_key[i] ^ proof.client_proof[i]);
+  const std::string client_key =
+      xor_of(hmac(proof.hash, stored_key, proof.auth_message), proof.client_proof);
   return CRYPTO_memcmp(hashed(proof.hash, client_key).data(), stored_key.data(), size) == 0;
 }
 

@@ -31,6 +31,15 @@ struct ScramKeys {
   std::string salt, stored_key{}, server_key{};
 };
 
+// What a client sends, and what it then expects from the server.
+struct ScramAnswer {
+  static std::optional<ScramAnswer> derive(ScramHash hash, std::string_view password,
+                                           std::string_view salt, int iterations,
+                                           std::string_view auth_message);
+
+  std::string client_proof, server_signature;
+};
+
 // Returns a value for `user.scram_keys`, with a random salt. It is too slow for a reactor.
 std::string make_scram_keys(const catalog::UserInfo& user, std::string_view password);
 // Returns nothing if the user has no keys, or if they are damaged or belong to another hash.

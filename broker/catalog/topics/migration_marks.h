@@ -17,6 +17,8 @@ inline constexpr char migration_source_mark[] = "warren.migration.source";
 inline constexpr char migration_began_mark[] = "warren.migration.began";
 // While it exists, Kafka's producers are refused.
 inline constexpr char migration_copying_mark[] = "warren.migration.copying";
+// Kafka has lost records that the copy has, so no run may continue it.
+inline constexpr char migration_diverged_mark[] = "warren.migration.diverged";
 
 // Empty if the topic lacks that mark.
 inline std::string_view migration_mark(const TopicDefinition& topic, std::string_view name) {

@@ -1,14 +1,18 @@
 #include "broker/ctl/kafka/kafka_source.h"
 
 #include <fmt/ranges.h>
+#include <malloc.h>
 
 #include <algorithm>
 #include <cctype>
 #include <cstdint>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "broker/amqp_client/uri.h"
 #include "broker/config/sources/secret_files.h"
+#include "broker/migration/kafka/client/large_data.h"
 #include "broker/migration/kafka/client/sasl_login.h"
 
 namespace warren::ctl {
@@ -18,9 +22,16 @@ namespace {
 constexpr std::uint16_t usual_kafka_port = 9092;
 constexpr std::chrono::minutes kafka_retry_time{5};  // enough to restart a broker
 
+bool lists_several_brokers(std::string_view uri) {
+  uri = uri.substr(0, uri.find('?'));
+  return uri.substr(uri.rfind('@') + 1).contains(',');
+}
+
 shovel::Outcome<amqp_client::Uri> kafka_uri_of(const Options& options) {
-  auto uri =
-      amqp_client::parse_uri(amqp_client::with_escaped_password(options.argument(0)), "kafka");
+  const std::string text = amqp_client::with_escaped_password(options.argument(0));
+  if (lists_several_brokers(text))
+    return shovel::fault("name only one of Kafka's brokers: the command finds the others");
+  auto uri = amqp_client::parse_uri(text, "kafka");
   if (!uri) return shovel::fault("the source: {}", uri.error());
   if (uri->vhost) return shovel::fault("a kafka:// URI has no path: use --topics or --vhost");
   if (uri->host.empty()) uri->host = "localhost";
@@ -62,6 +73,9 @@ shovel::Outcome<migration::KafkaPlan> kafka_plan_of(const Options& options,
     if (!pattern) return shovel::fault("--topics: {}", pattern.error().text);
     plan.topics = *std::move(pattern);
   }
+  // Otherwise the allocator keeps the largest batch of every thread.
+  mallopt(M_MMAP_THRESHOLD, migration::large_data_bytes);
+  mallopt(M_TRIM_THRESHOLD, migration::large_data_bytes);
   return plan;
 }
 

@@ -62,6 +62,7 @@ Outcome<> BatchSink::add_item(std::string_view mode, const PartitionCopy& partit
   item.encode(request_);
   request_.varint(partition.copied);
   ++items_;
+  has_row_ |= item.record.kind == queue::IndexRecord::Kind::in_stream;
   return {};
 }
 
@@ -72,6 +73,7 @@ Outcome<> BatchSink::flush() {
       std::exchange(request_, {}).take());
   if (response && count_at(response->body, "skipped") != 0u)
     return fault("a topic has been deleted at the destination");
+  has_advanced_ |= has_row_ && response.has_value();
   return without_value(response);
 }
 

@@ -26,6 +26,8 @@ class BatchSink {
   Outcome<> add(PartitionCopy& partition, const CopiedBatch& batch, std::uint64_t arrival_ms);
   Outcome<> skip_to(PartitionCopy& partition, std::uint64_t offset);
   Outcome<> flush();
+  // True once the destination has confirmed a new position.
+  bool has_advanced() const { return has_advanced_; }
 
  private:
   Outcome<> add_item(std::string_view mode, const PartitionCopy& partition, queue::RestoreItem item,
@@ -35,6 +37,7 @@ class BatchSink {
   ByteWriter request_;
   std::string_view mode_;
   std::size_t items_ = 0;
+  bool has_row_ = false, has_advanced_ = false;
 };
 
 }  // namespace warren::migration

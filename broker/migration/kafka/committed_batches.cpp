@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "broker/records/entries.h"
 #include "broker/records/kafka/batch_writer.h"
 #include "broker/records/kafka/compression.h"
 #include "broker/records/kafka/record_reader.h"
@@ -26,42 +27,56 @@ bool is_abort_marker(std::string_view batch) {
          marker.key->substr(2, 2) == std::string_view("\0\0", 2);
 }
 
-Outcome<> inflate_batch(std::string& batch, BatchHead head) {
-  std::string unpacked;
-  if (batches::unpack_records(head.compression(),
-                              std::string_view(batch).substr(batches::head_bytes),
-                              max_inflated_batch_bytes, unpacked) != batches::Unpacking::done)
-    return fault("it does not unpack to {} bytes or fewer", max_inflated_batch_bytes);
-  batch.replace(batches::head_bytes, std::string::npos, unpacked);
-  head.attributes &= BatchHead::append_time_bit;
-  batches::replace_head(batch, head);
-  return {};
+// A batch does not state its unpacked size, and unpacking may touch all the memory that it is
+// allowed.
+Outcome<std::string> inflated_batch(std::string_view batch, BatchHead head,
+                                    const BeforeLargeData& before_large) {
+  for (std::size_t limit = large_data_bytes; limit <= max_inflated_batch_bytes; limit *= 2) {
+    std::string plain;
+    if (limit > large_data_bytes) {
+      if (before_large) before_large();
+      plain.reserve(batches::head_bytes + limit);
+    }
+    const batches::Unpacking result = batches::unpack_records(
+        head.compression(), batch.substr(batches::head_bytes), limit, plain);
+    if (result == batches::Unpacking::too_large) continue;
+    if (result != batches::Unpacking::done) return fault("its compressed records are malformed");
+    plain.insert(0, batch.substr(0, batches::head_bytes));
+    head.attributes &= BatchHead::append_time_bit;
+    batches::replace_head(plain, head);
+    return plain;
+  }
+  return fault("it unpacks to more than {} bytes", max_inflated_batch_bytes);
 }
 
 // Warren's readers unpack only max_unpacked_bytes, so a larger batch is stored uncompressed.
-Outcome<CopiedBatch> checked_batch(std::string bytes) {
-  std::optional<batches::RecordReader> reader(std::in_place, bytes);
-  if (reader->fault() == batches::RecordReader::Fault::too_large) {
-    if (const Outcome<> inflated = inflate_batch(bytes, reader->head()); !inflated)
-      return std::unexpected(inflated.error());
-    reader.emplace(bytes);
+Outcome<CopiedBatch> checked_batch(std::string bytes, const BeforeLargeData& before_large) {
+  BatchHead head = BatchHead::decode(bytes).value_or(BatchHead());
+  const bool is_packed = (head.attributes & BatchHead::compression_bits) != 0;
+  Outcome<std::string> plain;
+  if (is_packed) plain = inflated_batch(bytes, head, before_large);
+  if (!plain) return std::unexpected(plain.error());
+  batches::RecordReader reader(is_packed ? *plain : bytes);
+  for (batches::Record record; reader.next(record);) {
   }
-  for (batches::Record record; reader->next(record);) {
+  if (const Result<void> read = reader.result(); !read) return std::unexpected(read.error().text);
+  if (is_packed && reader.unpacked_bytes() > records::max_unpacked_bytes) {
+    head = reader.head();
+    bytes = *std::move(plain);
   }
-  if (const Result<void> read = reader->result(); !read) return std::unexpected(read.error().text);
-  return CopiedBatch{static_cast<std::uint64_t>(reader->head().base_offset),
-                     batches::header_of(reader->head(), reader->unpacked_bytes()),
-                     std::move(bytes)};
+  return CopiedBatch{static_cast<std::uint64_t>(head.base_offset),
+                     batches::header_of(head, reader.unpacked_bytes()), std::move(bytes)};
 }
 
-Outcome<CopiedBatch> storable_batch(std::string_view batch, BatchHead head, std::uint64_t from) {
+Outcome<CopiedBatch> storable_batch(std::string_view batch, BatchHead head, std::uint64_t from,
+                                    const BeforeLargeData& before_large) {
   if (std::cmp_greater_equal(head.last_offset_delta, batches::max_batch_offsets))
     return fault("it has more than {} offsets", batches::max_batch_offsets);
   head.attributes &= BatchHead::compression_bits | BatchHead::append_time_bit;
   head.producer_id = head.base_sequence = head.leader_epoch = head.producer_epoch = -1;
   std::string bytes(batch);
   batches::replace_head(bytes, head);
-  Outcome<CopiedBatch> whole = checked_batch(std::move(bytes));
+  Outcome<CopiedBatch> whole = checked_batch(std::move(bytes), before_large);
   if (!whole || whole->offset >= from) return whole;
   return rebased_batch(*whole, from);
 }
@@ -79,11 +94,14 @@ Outcome<CopiedBatch> rebased_batch(const CopiedBatch& batch, std::uint64_t offse
     record.offset_delta = static_cast<std::uint32_t>(record_offset - offset);
     if (record_offset >= offset) writer.add(record);
   }
-  return checked_batch(writer.finish());
+  return checked_batch(writer.finish(), {});
 }
 
-CommittedBatches::CommittedBatches(const FetchedPartition& fetched, std::uint64_t from)
-    : rest_(fetched.batches ? fetched.batches->view() : std::string_view()), position_(from) {
+CommittedBatches::CommittedBatches(const FetchedPartition& fetched, std::uint64_t from,
+                                   BeforeLargeData before_large)
+    : rest_(fetched.batches ? fetched.batches->view() : std::string_view()),
+      position_(from),
+      before_large_(std::move(before_large)) {
   if (fetched.aborted)
     for (const auto& aborted : *fetched.aborted)
       later_aborts_.emplace(aborted.first_offset, aborted.producer_id);
@@ -109,7 +127,7 @@ Outcome<std::optional<CopiedBatch>> CommittedBatches::next() {
     has_gaps_ |=
         std::cmp_greater(head->base_offset, from) || head->records <= head->last_offset_delta;
     if (!is_committed_data(*head, batch) || head->records == 0 || end <= from) continue;
-    Outcome<CopiedBatch> copy = storable_batch(batch, *head, from);
+    Outcome<CopiedBatch> copy = storable_batch(batch, *head, from, before_large_);
     if (!copy) return fault("the batch at offset {}: {}", head->base_offset, copy.error());
     return *std::move(copy);
   }

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "broker/log/batch_header.h"
+#include "broker/migration/kafka/client/large_data.h"
 #include "broker/migration/kafka/client/messages.h"
 #include "broker/migration/types.h"
 #include "broker/records/kafka/batch_head.h"
@@ -32,7 +33,8 @@ Outcome<CopiedBatch> rebased_batch(const CopiedBatch& batch, std::uint64_t offse
 class CommittedBatches {
  public:
   // `fetched` was read from the offset `from` with read_committed, and must outlive this.
-  CommittedBatches(const FetchedPartition& fetched, std::uint64_t from);
+  CommittedBatches(const FetchedPartition& fetched, std::uint64_t from,
+                   BeforeLargeData before_large = {});
 
   // Returns nothing after the last whole batch. An error is permanent.
   Outcome<std::optional<CopiedBatch>> next();
@@ -46,6 +48,7 @@ class CommittedBatches {
 
   std::string_view rest_;
   std::uint64_t position_;
+  BeforeLargeData before_large_;
   std::multimap<std::int64_t, std::int64_t> later_aborts_;  // producers, by their first offset
   std::set<std::int64_t> aborting_producers_;
   bool has_gaps_ = false;

@@ -18,6 +18,12 @@ void KafkaFindings::add_degradation(const std::string& text) {
   plan_.allows_degraded ? note(text) : add_problem(text + " --allow-degraded accepts this.");
 }
 
+void KafkaFindings::add_loss(TopicCopy& topic, const std::string& loss, const std::string& remedy) {
+  if (plan_.allows_degraded) return note(fmt::format("Topic '{}': {}.", topic.name, loss));
+  topic.failure = fmt::format("{}. {}, or accept the loss with --allow-degraded", loss, remedy);
+  add_topic_failure(topic.name, topic.failure);
+}
+
 void KafkaFindings::add_topic_failure(const std::string& topic, const std::string& reason) {
   add_problem(fmt::format("Topic '{}' is not migrated: {}.", topic, reason));
 }
@@ -28,9 +34,15 @@ void KafkaFindings::add_group_failure(const std::string& group, const std::strin
 
 void KafkaFindings::add(const TopicCopies& topics, const SourceGroups& groups) {
   for (const auto& [name, topic] : topics)
-    if (!topic.failure.empty()) add_topic_failure(name, topic.failure);
+    if (!topic.failure.empty())
+      add_topic_failure(name, topic.failure);
+    else if (!topic.outage.empty())
+      note(fmt::format("Topic '{}' is postponed: {}.", name, topic.outage));
   for (const auto& [name, group] : groups)
-    if (!group.failure.empty()) add_group_failure(name, group.failure);
+    if (!group.failure.empty())
+      add_group_failure(name, group.failure);
+    else if (group.is_share_group)
+      add_degradation(fmt::format("Group '{}' is not migrated: Warren has no share groups.", name));
 }
 
 void KafkaFindings::add(const SourceInventory& inventory) {

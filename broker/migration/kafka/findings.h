@@ -20,6 +20,8 @@ class KafkaFindings {
   void add_problem(const std::string& text);
   // A problem unless the plan allows it.
   void add_degradation(const std::string& text);
+  // Fails the topic unless the plan allows degradations.
+  void add_loss(TopicCopy& topic, const std::string& loss, const std::string& remedy);
   void add_group_failure(const std::string& group, const std::string& reason);
 
   void add(const TopicCopies& topics, const SourceGroups& groups);

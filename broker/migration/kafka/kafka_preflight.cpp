@@ -55,6 +55,20 @@ std::uint64_t bytes_already_copied(const KafkaPlan& plan, const TopicCopy& topic
   return listed ? count_at(*listed, "bytes").value_or(0) : 0;
 }
 
+void warn_of_size_limits(const std::string& topic, const TopicDestination::Definition& definition,
+                         std::uint64_t bytes, KafkaFindings& findings) {
+  if (bytes > definition.max_bytes)
+    findings.note(
+        fmt::format("Topic '{}' has a partition of {} bytes, but retention.bytes or a policy lets "
+                    "Warren keep only the newest {}. Its groups must read the rest in Kafka.",
+                    topic, bytes, definition.max_bytes));
+  if (bytes >= definition.max_compacted_bytes)
+    findings.note(
+        fmt::format("Topic '{}' has a partition of {} bytes, but Warren refuses its producers from "
+                    "{} on. Raise max-length-bytes in the operator policy.",
+                    topic, bytes, definition.max_compacted_bytes));
+}
+
 void show_omissions(const KafkaPlan& plan, const SourceInventory& inventory) {
   plan.inform("Kafka is only read. The command can be killed and run again at any time.");
   plan.inform("Warren refuses producers of these topics until the migration is done.");
@@ -107,8 +121,13 @@ Outcome<bool> show_kafka_plan(const KafkaPlan& plan, KafkaClient& client, TopicC
       plan.inform(fmt::format("  Group '{}': offsets in {} topics", name, group.offsets.size()));
   show_omissions(plan, *inventory);
 
-  for (const auto& [name, definition] : definitions)
+  for (const auto& [name, definition] : definitions) {
     findings.add(topics.at(name), definition);
+    std::uint64_t largest = 0;
+    for (const auto& [index, bytes] : inventory->bytes[name])
+      largest = std::max(largest, bytes);
+    warn_of_size_limits(name, definition, largest, findings);
+  }
   findings.add(topics, groups);
   findings.add(*inventory);
   if (topics.empty() && plan.topics) findings.add_problem("No topic matches --topics.");

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <boost/unordered/unordered_flat_set.hpp>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -12,19 +11,16 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
+#include <vector>
 
-#include "broker/base/codec.h"
 #include "broker/migration/kafka/committed_batches.h"
+#include "broker/migration/kafka/copied_rows.h"
 #include "broker/migration/kafka/record_copier.h"
-#include "broker/queue/backup/backup_records.h"
 #include "broker/records/kafka/record_reader.h"
 
 namespace warren::migration {
 
 namespace {
-
-constexpr std::size_t max_unmatched_keys = 3'000'000;  // their hashes take 34 MiB
 
 struct KeyAtOffset {
   std::uint64_t offset = 0;
@@ -45,8 +41,13 @@ std::deque<KeyAtOffset> keys_in_batch(std::string_view batch, std::uint64_t offs
 // A copied value is unmatched until the source shows its key, at the same offset or a later one.
 class KeyComparison {
  public:
-  KeyComparison(const KafkaPlan& plan, const TopicCopy& topic, const PartitionCopy& partition)
-      : plan_(plan), topic_(topic), partition_(partition), next_row_(partition.start) {}
+  KeyComparison(const KafkaPlan& plan, const TopicCopy& topic, const PartitionCopy& partition,
+                KeySlice slice)
+      : plan_(plan),
+        topic_(topic),
+        partition_(partition),
+        slice_(slice),
+        rows_(plan, partition, partition.start) {}
 
   // The source may replace a key meanwhile, so it is read to its current end.
   Outcome<std::size_t> count_unmatched(KafkaClient& client) {
@@ -86,8 +87,10 @@ class KeyComparison {
   Outcome<> read_copy_below(std::uint64_t end) {
     while (!is_full()) {
       if (keys_.empty()) {
-        if (next_row_ >= partition_.copied) break;
-        if (Outcome<> read = read_row(); !read) return read;
+        if (rows_.at_end()) break;
+        const auto row = rows_.next();
+        if (!row) return without_value(row);
+        keys_ = keys_in_batch(row->batch, row->offset);
         continue;
       }
       const KeyAtOffset key = keys_.front();
@@ -95,57 +98,47 @@ class KeyComparison {
       keys_.pop_front();
       if (key.is_tombstone)
         unmatched_.erase(key.hash);
-      else if (key.offset >= partition_.start)
+      else if (key.offset >= partition_.start && slice_.contains(key.hash))
         unmatched_.insert(key.hash);
     }
-    return {};
-  }
-
-  // See http/backup/stream_rows.cpp.
-  Outcome<> read_row() {
-    if (rows_.at_end()) {
-      auto response = plan_.destination.exchange(
-          "GET",
-          fmt::format("warren/backup/streams/{}/{}/rows?from={}", escaped(plan_.vhost),
-                      escaped(partition_.stream), next_row_),
-          "");
-      if (!response) return without_value(response);
-      page_ = std::move(response->bytes);
-      rows_ = ByteReader(page_);
-      const std::uint64_t end = rows_.varint();
-      if (rows_.at_end() && end < partition_.copied)
-        return fault("a replica at the destination is behind");
-      if (rows_.at_end()) next_row_ = end;
-      return {};
-    }
-    const auto row = queue::IndexRecord::decode(rows_);
-    const auto content = queue::decode_saved_content(rows_.string());
-    if (!row || !content) return fault("the destination has sent a malformed row");
-    if (row->number < partition_.copied) keys_ = keys_in_batch(content->body, row->number);
-    next_row_ = std::max(next_row_, row->number + row->records);
     return {};
   }
 
   const KafkaPlan& plan_;
   const TopicCopy& topic_;
   const PartitionCopy& partition_;
-  std::uint64_t next_row_;
-  std::string page_;
-  ByteReader rows_{std::string_view()};  // the rest of `page_`
-  std::deque<KeyAtOffset> keys_;         // the rest of a row
+  const KeySlice slice_;
+  CopiedRows rows_;
+  std::deque<KeyAtOffset> keys_;  // the rest of a row
   boost::unordered_flat_set<std::size_t> unmatched_;
 };
 
 }  // namespace
 
+Outcome<std::size_t> count_in_slices(const std::function<Outcome<std::size_t>(KeySlice)>& compare) {
+  std::size_t sum = 0;
+  for (std::vector<KeySlice> slices(1); !slices.empty();) {
+    const KeySlice slice = slices.back();
+    slices.pop_back();
+    Outcome<std::size_t> count = compare(slice);
+    if (!count) return count;
+    if (*count < max_unmatched_keys) {
+      sum += *count;
+    } else {
+      slices.push_back({slice.index, 2 * slice.count});
+      slices.push_back({slice.index + slice.count, 2 * slice.count});
+    }
+  }
+  return sum;
+}
+
 Outcome<> check_deleted_keys(KafkaClient& client, const KafkaPlan& plan, TopicCopy& topic) {
-  const auto age_ms =
-      (std::chrono::steady_clock::now() - topic.began) / std::chrono::milliseconds(1);
-  const bool is_at_risk =
-      topic.settings.compacts && std::cmp_greater_equal(age_ms, topic.settings.tombstone_age_ms);
+  const bool is_at_risk = topic.has_outlived_tombstones();
   for (PartitionCopy& partition : topic.partitions) {
     if (is_at_risk && partition.may_lack_tombstones) {
-      const auto count = KeyComparison(plan, topic, partition).count_unmatched(client);
+      const auto count = count_in_slices([&](KeySlice slice) {
+        return KeyComparison(plan, topic, partition, slice).count_unmatched(client);
+      });
       if (!count)
         return fault("comparing the keys of partition {} of topic '{}': {}", partition.index,
                      topic.name, count.error());

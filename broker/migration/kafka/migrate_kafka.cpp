@@ -15,8 +15,10 @@
 #include "broker/migration/kafka/kafka_preflight.h"
 #include "broker/migration/kafka/key_check.h"
 #include "broker/migration/kafka/record_copier.h"
+#include "broker/migration/kafka/retention_check.h"
 #include "broker/migration/kafka/source_inventory.h"
 #include "broker/migration/kafka/source_survey.h"
+#include "broker/migration/kafka/tail_check.h"
 #include "broker/migration/kafka/topic_destination.h"
 
 namespace warren::migration {
@@ -27,19 +29,29 @@ constexpr std::chrono::milliseconds kafka_round_pause{500};
 constexpr std::chrono::seconds caught_up_pass_time{10}, settings_interval{30},
     reminder_interval{10};
 
-// Returns why the copy of a partition cannot be continued, or nothing.
-std::string divergence_of(const TopicCopy& topic, const PartitionCopy& one) {
-  if (one.copied > std::max(one.end, one.stable_end))
-    return fmt::format(
-        "partition {} ends at offset {} in Kafka, but was copied up to {}, so Kafka has lost "
-        "records. To copy it again, delete the topic at the destination",
-        one.index, one.end, one.copied);
-  if (one.destination_end > one.copied && (!topic.is_open || one.end > one.copied))
-    return fmt::format(
-        "a client has written to partition {} at the destination, so Kafka's records from offset "
-        "{} on cannot keep their offsets. To copy it again, delete the topic at the destination",
-        one.index, one.copied);
-  return "";
+bool is_ahead_of_source(const PartitionCopy& one) {
+  return one.copied > std::max(one.end, one.stable_end);
+}
+
+bool is_postponed_topic(const TopicCopies::value_type& one) {
+  return one.second.failure.empty() && !one.second.outage.empty();
+}
+
+// Returns something that prevents the cutover, or nothing.
+std::string activity_in(TopicCopies& topics) {
+  if (const auto one = std::ranges::find_if(topics, is_postponed_topic); one != topics.end())
+    return one->second.outage;
+  std::string activity;
+  for (const TopicCopy& topic : viable(topics))
+    for (const PartitionCopy& one : topic.partitions)
+      if (one.stable_end > one.copied)
+        activity = fmt::format("topic '{}' is receiving records", topic.name);
+      else if (one.end > one.stable_end)
+        return fmt::format("partition {} of topic '{}' has an open transaction at offset {}",
+                           one.index, topic.name, one.stable_end);
+      else if (!topic.is_prepared || one.may_have_diverged || is_ahead_of_source(one))
+        activity = fmt::format("topic '{}' has changed", topic.name);
+  return activity;
 }
 
 class KafkaMigration {
@@ -53,7 +65,12 @@ class KafkaMigration {
                    found.error());
     if (const auto status = destination_.status(); !status) return std::unexpected(status.error());
     const Outcome<bool> fits = with_retries([this]() -> Outcome<bool> {
-      if (const Outcome<> read = survey(); !read) return std::unexpected(read.error());
+      if (const Outcome<> read = survey_topics(client_, plan_, topics_); !read)
+        return std::unexpected(read.error());
+      if (const auto read = read_groups(); !read) {
+        if (plan_.is_dry_run) return std::unexpected(read.error());
+        findings_.note(fmt::format("The plan lacks the groups: {}.", read.error()));
+      }
       return show_kafka_plan(plan_, client_, topics_, groups_, findings_);
     });
     if (!fits) return ended_by(fits.error());
@@ -84,40 +101,46 @@ class KafkaMigration {
   // A single failure is usual while a leader changes, and is not worth a warning.
   Outcome<bool> with_retries(const std::function<Outcome<bool>()>& step) {
     Outcome<bool> outcome = step();
-    Clock::time_point failing_since = Clock::now();
+    const Clock::time_point failing_since = Clock::now();
     for (std::string shown; !outcome && plan_.report({});) {
-      if (Clock::now() - failing_since >= plan_.retry_time) break;
+      if (Clock::now() - std::max(failing_since, copier_.advanced_at()) >= plan_.retry_time) break;
       std::this_thread::sleep_for(kafka_round_pause);
-      const std::uint64_t before = confirmed_offsets_;
       outcome = step();
-      if (confirmed_offsets_ > before) failing_since = Clock::now();
       if (!outcome && std::exchange(shown, outcome.error()) != outcome.error())
         plan_.warn(fmt::format("Trying again: {}.", shown));
     }
     return outcome;
   }
 
-  // Groups are read first, so that none has consumed a record beyond the ends.
-  Outcome<> survey() {
+  // Returns what a group has done since the last call, or nothing.
+  Outcome<std::string> read_groups() {
     Outcome<SourceGroups> groups = survey_groups(client_, plan_);
-    if (!groups) return without_value(groups);
-    if (Outcome<> read = survey_topics(client_, plan_, topics_); !read) return read;
-    activity_.clear();
+    if (!groups) return std::unexpected(groups.error());
+    std::string activity;
     for (const auto& [name, group] : *groups) {
       if (const auto old = groups_.find(name); old == groups_.end() || old->second != group)
-        activity_ = fmt::format("group '{}' is committing offsets", name);
-      if (group.is_active) activity_ = fmt::format("group '{}' has consumers", name);
+        activity = fmt::format("group '{}' is committing offsets", name);
+      if (group.is_active) activity = fmt::format("group '{}' has consumers", name);
     }
-    if (groups->size() < groups_.size()) activity_ = "a group has disappeared";
+    if (groups->size() < groups_.size()) activity = "a group has disappeared";
     groups_ = *std::move(groups);
-    for (const TopicCopy& topic : viable(topics_)) {
-      if (!topic.is_prepared) activity_ = fmt::format("topic '{}' has changed", topic.name);
-      for (const PartitionCopy& partition : topic.partitions)
-        if (partition.stable_end > partition.copied)
-          activity_ = fmt::format("topic '{}' is receiving records", topic.name);
-        else if (partition.end > partition.stable_end)
-          activity_ = fmt::format("topic '{}' has an open transaction", topic.name);
+    if (!activity.empty()) quiet_since_ = Clock::now();
+    return activity;
+  }
+
+  // Groups are read first, so that none has consumed a record beyond the ends. Each costs a
+  // request, so they are skipped while the topics prevent the cutover. The previous activity then
+  // remains.
+  Outcome<> survey() {
+    if (!plan_.waits || are_topics_still_) {
+      const Outcome<std::string> of_groups = read_groups();
+      if (!of_groups) return without_value(of_groups);
+      activity_ = *of_groups;
     }
+    if (Outcome<> read = survey_topics(client_, plan_, topics_); !read) return read;
+    const std::string of_topics = activity_in(topics_);
+    are_topics_still_ = of_topics.empty();
+    if (!are_topics_still_) activity_ = of_topics;
     surveyed_at_ = Clock::now();
     if (!activity_.empty()) quiet_since_ = surveyed_at_;
     return {};
@@ -132,22 +155,67 @@ class KafkaMigration {
       if (!definition) return without_value(definition);
       findings_.add(topic, *definition);
     }
-    std::uint64_t confirmed = 0;
     for (TopicCopy& topic : viable(topics_)) {
-      if (!topic.is_prepared)
-        if (Outcome<> located = destination_.locate(topic, trims); !located) return located;
-      topic.is_prepared = true;
-      for (const PartitionCopy& partition : topic.partitions)
-        confirmed += partition.copied;
+      if (topic.is_prepared && !trims) continue;
+      Outcome<> located = destination_.locate(topic, trims);
+      topic.is_prepared = located.has_value();
+      if (!located) return located;
     }
-    confirmed_offsets_ = confirmed;
     return {};
   }
 
-  void give_up_diverged_topics() {
+  Outcome<> give_up_diverged_topics() {
+    // Another run may have copied records since the survey.
+    if (std::ranges::any_of(viable(topics_), [](const TopicCopy& topic) {
+          return std::ranges::any_of(topic.partitions, is_ahead_of_source);
+        }))
+      if (Outcome<> read = survey_bounds(client_, topics_); !read) return read;
     for (TopicCopy& topic : viable(topics_))
-      for (const PartitionCopy& partition : topic.partitions)
-        if (topic.failure.empty()) topic.failure = divergence_of(topic, partition);
+      for (PartitionCopy& one : topic.partitions) {
+        if (const Outcome<> checked = check_truncation(topic, one); !checked) {
+          topic.is_prepared = false;
+          return fault("comparing partition {} of topic '{}': {}", one.index, topic.name,
+                       checked.error());
+        }
+        if (topic.failure.empty()) check_continuity(topic, one);
+        if (!topic.failure.empty()) break;
+      }
+    return {};
+  }
+
+  // The destination remembers a truncation, because Kafka may delete the evidence.
+  Outcome<> check_truncation(TopicCopy& topic, PartitionCopy& one) {
+    Outcome<bool> is_truncated = is_ahead_of_source(one);
+    if (!*is_truncated && one.may_have_diverged) {
+      if (!plan_.report({})) return fault("it was interrupted");
+      is_truncated = has_other_tail(client_, plan_, topic, one);
+    }
+    if (!is_truncated) return without_value(is_truncated);
+    one.may_have_diverged = *is_truncated;
+    if (!*is_truncated) return {};
+    topic.has_diverged = true;
+    if (const auto stored = destination_.define(topic, false); !stored)
+      return without_value(stored);
+    topic.failure = fmt::format(
+        "partition {} was copied up to offset {}, but Kafka has lost or replaced some of those "
+        "records. To copy it again, delete the topic at the destination",
+        one.index, one.copied);
+    return {};
+  }
+
+  void check_continuity(TopicCopy& topic, const PartitionCopy& one) {
+    if (one.destination_end > one.copied && (!topic.is_open || one.end > one.copied))
+      topic.failure = fmt::format(
+          "a client has written to partition {} at the destination, so Kafka's records from offset "
+          "{} on cannot keep their offsets. To copy it again, delete the topic at the destination",
+          one.index, one.copied);
+    else if (topic.is_open && one.start > one.copied)
+      findings_.add_loss(
+          topic,
+          fmt::format(
+              "Kafka has deleted the offsets {} to {} of partition {} before they were copied",
+              one.copied, one.start - 1, one.index),
+          "Omit the topic with --topics");
   }
 
   // Returns true once the migration is done.
@@ -158,13 +226,14 @@ class KafkaMigration {
       settings_read_at_ = Clock::now();
     }
     if (step) step = prepare(false);
-    if (step) give_up_diverged_topics();
+    if (step) step = give_up_diverged_topics();
     if (step) step = copier_.copy(topics_, client_.brokers());
     for (TopicCopy& topic : viable(topics_))
       if (step) step = check_deleted_keys(client_, plan_, topic);
     findings_.add(topics_, groups_);
     if (!step) return std::unexpected(step.error());
     plan_.report(progress_of(topics_));
+    if (std::ranges::any_of(topics_, is_postponed_topic)) return false;
     if (plan_.waits && !is_source_quiet()) return false;
     return finish();
   }
@@ -174,6 +243,7 @@ class KafkaMigration {
     if (!has_caught_up_) {
       has_caught_up_ = now - surveyed_at_ < caught_up_pass_time;
       quiet_since_ = now;
+      are_topics_still_ = true;  // so that the first reminder can name a group
       if (has_caught_up_)
         plan_.inform(fmt::format(
             "The destination has caught up{}. Stop Kafka's producers and consumers now, and start "
@@ -190,17 +260,15 @@ class KafkaMigration {
 
   // Returns false if the source has changed meanwhile.
   Outcome<bool> finish() {
-    for (TopicCopy& topic : viable(topics_))
-      topic.is_prepared = false;
     Outcome<> step = survey_settings(client_, topics_);
     if (step) step = prepare(true);
+    if (step) step = give_up_diverged_topics();
     if (step) step = compare_bounds();
     if (step) step = copy_group_offsets();
     if (step) step = find_unlisted_topics();
     if (step && plan_.waits) step = survey();
     if (!step) return std::unexpected(step.error());
     if (plan_.waits && !activity_.empty()) return false;
-    give_up_diverged_topics();
     findings_.add(topics_, groups_);
     for (const TopicCopy& topic : viable(topics_))
       if (const Outcome<> opened = destination_.open(topic); !opened)
@@ -209,25 +277,23 @@ class KafkaMigration {
   }
 
   Outcome<> compare_bounds() {
-    give_up_diverged_topics();
-    for (TopicCopy& topic : viable(topics_))
+    for (TopicCopy& topic : viable(topics_)) {
       for (const PartitionCopy& one : topic.partitions) {
         if (std::min(one.copied, one.destination_end) < one.stable_end)
           return fault("partition {} of topic '{}' is incomplete at the destination", one.index,
                        topic.name);
         if (one.copied < one.end)
-          topic.failure = fmt::format("partition {} has an open transaction at offset {}",
-                                      one.index, one.copied);
-        const Outcome<bool> is_shortened = is_copy_shortened(client_, topic, one);
-        if (!is_shortened)
-          return fault("partition {} of Kafka's topic '{}': {}", one.index, topic.name,
-                       is_shortened.error());
-        if (*is_shortened)
-          findings_.add_degradation(fmt::format(
-              "Retention has shortened partition {} of topic '{}': it starts at offset {}, but at "
-              "{} in Kafka.",
-              one.index, topic.name, one.destination_start, one.start));
+          findings_.add_loss(
+              topic,
+              fmt::format("partition {} has an open transaction at offset {}, where its copy ends",
+                          one.index, one.copied),
+              "End the transaction");
       }
+      if (const Outcome<> checked =
+              check_retention(client_, destination_, topic, groups_, findings_);
+          !checked)
+        return fault("comparing the starts of topic '{}': {}", topic.name, checked.error());
+    }
     return {};
   }
 
@@ -281,7 +347,9 @@ class KafkaMigration {
     if (findings_.problems().empty())
       plan_.inform(fmt::format(
           "Done: {} topics and the offsets of {} groups are copied. Start the clients on Warren.",
-          topics_.size(), groups_.size()));
+          topics_.size(), std::ranges::count_if(groups_, [](const auto& one) {
+            return !one.second.is_share_group;
+          })));
     else
       plan_.inform("The migration is incomplete. Remove these causes, and run the command again:");
     for (const std::string& problem : findings_.problems())
@@ -297,8 +365,7 @@ class KafkaMigration {
   TopicCopies topics_;
   SourceGroups groups_;
   std::string activity_;  // something that the last survey saw a client do
-  std::uint64_t confirmed_offsets_ = 0;
-  bool has_caught_up_ = false;
+  bool has_caught_up_ = false, are_topics_still_ = false;
   Clock::time_point surveyed_at_, quiet_since_, next_reminder_;
   Clock::time_point settings_read_at_ = Clock::now();
 };

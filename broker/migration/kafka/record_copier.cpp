@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <future>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -39,6 +40,7 @@ void add_to_fetch(FetchQuery& query, const TopicCopy& topic, const PartitionCopy
   if (query.topics.empty() || query.topics.back().name != topic.name)
     query.topics.push_back({.name = topic.name});
   query.topics.back().partitions.push_back({.index = partition.index,
+                                            .current_leader_epoch = partition.leader_epoch,
                                             .offset = static_cast<std::int64_t>(offset),
                                             .max_bytes = fetch_bytes});
 }
@@ -46,6 +48,7 @@ void add_to_fetch(FetchQuery& query, const TopicCopy& topic, const PartitionCopy
 struct CopySignals {
   std::atomic<std::uint64_t> offsets = 0;
   std::atomic<bool> is_stopping = false;
+  std::mutex large_data;
 };
 
 // One thread's share of a pass. It changes only its own partitions.
@@ -58,6 +61,8 @@ class CopyWorker {
     by_leader_[partition.leader].push_back(
         {&topic, &partition, std::max(partition.copied, partition.start)});
   }
+
+  bool has_advanced() const { return sink_.has_advanced(); }
 
   // An error of the source ends the pass only for the partitions that it concerns.
   Outcome<> run() {
@@ -92,15 +97,20 @@ class CopyWorker {
 
   void postpone(Task& task, const std::string& reason) {
     task.is_postponed = true;
+    task.partition->may_have_diverged = true;
     source_outcome_ = fault("partition {} of Kafka's topic '{}': {}", task.partition->index,
                             task.topic->name, reason);
   }
 
   Outcome<> fetch(std::int32_t leader, std::span<Task> tasks) {
+    std::unique_lock turn(signals_.large_data, std::defer_lock);
+    const BeforeLargeData take_turn = [&turn] {
+      if (!turn.owns_lock()) turn.lock();
+    };
     FetchQuery query;
     for (const Task& task : tasks)
       if (!task.is_done()) add_to_fetch(query, *task.topic, *task.partition, task.next);
-    const auto reply = client_.ask(leader, query);
+    const auto reply = client_.ask(leader, query, take_turn);
     if (!reply || reply->error != KafkaError::none) {
       for (Task& task : by_leader_.at(leader))
         if (!task.is_done()) postpone(task, reply ? error_text(reply->error) : reply.error());
@@ -118,7 +128,7 @@ class CopyWorker {
           task->partition->failure = unreadable_topic;
         else if (fetched.error != KafkaError::none)
           postpone(*task, error_text(fetched.error));
-        else if (Outcome<> stored = store(*task, fetched); !stored)
+        else if (Outcome<> stored = store(*task, fetched, take_turn); !stored)
           return stored;
         signals_.offsets += task->next - before;
         has_progress |= task->next > before || task->is_done();
@@ -139,11 +149,11 @@ class CopyWorker {
            batch.offset > start && batch.end() - start <= records::kafka::max_batch_offsets;
   }
 
-  Outcome<> store(Task& task, const FetchedPartition& fetched) {
+  Outcome<> store(Task& task, const FetchedPartition& fetched, const BeforeLargeData& take_turn) {
     PartitionCopy& partition = *task.partition;
     const SourceSettings& settings = task.topic->settings;
     const std::uint64_t now_ms = runtime::wall_ms_now();
-    CommittedBatches committed(fetched, task.next);
+    CommittedBatches committed(fetched, task.next, take_turn);
     for (bool has_more = true; has_more;) {
       auto next = committed.next();
       if (next && *next && should_cover_start(task, **next))
@@ -211,9 +221,9 @@ Outcome<FetchedPartition> fetch_partition(KafkaClient& client, const TopicCopy& 
 }
 
 Outcome<bool> is_copy_shortened(KafkaClient& client, const TopicCopy& topic,
-                                const PartitionCopy& partition) {
+                                const PartitionCopy& partition, std::uint64_t from) {
   const std::uint64_t end = std::min(partition.destination_start, partition.stable_end);
-  for (std::uint64_t offset = partition.start; offset < end;) {
+  for (std::uint64_t offset = std::max(from, partition.start); offset < end;) {
     const auto fetched = fetch_partition(client, topic, partition, offset);
     if (!fetched) return std::unexpected(fetched.error());
     CommittedBatches committed(*fetched, offset);
@@ -230,8 +240,8 @@ std::uint64_t arrival_of(std::uint64_t timestamp_ms, const SourceSettings& setti
                          std::uint64_t now_ms) {
   if (timestamp_ms == 0 || timestamp_ms > now_ms) return now_ms;
   const std::uint64_t retention_ms = settings.retention_ms.value_or(UINT64_MAX);
-  if (now_ms - timestamp_ms < retention_ms) return timestamp_ms;
-  return now_ms - retention_ms + std::min(retention_ms, max_extra_retention_ms);
+  const std::uint64_t max_age_ms = retention_ms - std::min(retention_ms, max_extra_retention_ms);
+  return now_ms - std::min(now_ms - timestamp_ms, max_age_ms);
 }
 
 Progress progress_of(TopicCopies& topics) {
@@ -261,11 +271,12 @@ Outcome<> RecordCopier::copy(TopicCopies& topics, const KafkaClient::Brokers& br
   for (TopicCopy& topic : viable(topics))
     for (PartitionCopy& partition : topic.partitions) {
       if (partition.copied >= partition.stable_end) continue;
-      partition.has_advanced = true;
       workers[behind.size() % workers.size()].add(topic, partition);
       behind.emplace_back(&topic, &partition);
     }
   Outcome<> outcome = run_copy_workers(workers, signals, plan_, progress_of(topics));
+  if (std::ranges::any_of(workers, &CopyWorker::has_advanced))
+    advanced_at_ = std::chrono::steady_clock::now();
   for (const auto& [topic, partition] : behind) {
     topic->is_prepared = outcome.has_value();
     if (!partition->failure.empty())

@@ -2,6 +2,7 @@
 // memory does not depend on the number of partitions. Calls block. One thread at a time.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <deque>
 
@@ -14,12 +15,13 @@ namespace warren::migration {
 // Reads committed records of one partition.
 Outcome<FetchedPartition> fetch_partition(KafkaClient& client, const TopicCopy& topic,
                                           const PartitionCopy& partition, std::uint64_t offset);
-// True if the source has a committed record below the destination's start.
+// True if the source has a committed record from `from` on, but below the destination's start.
 Outcome<bool> is_copy_shortened(KafkaClient& client, const TopicCopy& topic,
-                                const PartitionCopy& partition);
+                                const PartitionCopy& partition, std::uint64_t from);
 
 // The time from which Warren's retention counts. Kafka deletes whole segments, so it still has
-// records that have expired. These get another period, of at most a day, to be consumed.
+// records that have expired. Every record stays for at least a day, or a whole period if that is
+// shorter.
 std::uint64_t arrival_of(std::uint64_t timestamp_ms, const SourceSettings& settings,
                          std::uint64_t now_ms);
 
@@ -29,10 +31,13 @@ class RecordCopier {
 
   // REQUIRES: the topics are prepared. Some are not after an error, which may be temporary.
   Outcome<> copy(TopicCopies& topics, const KafkaClient::Brokers& brokers);
+  // The end of the last copy() that has stored something, even if it then failed.
+  std::chrono::steady_clock::time_point advanced_at() const { return advanced_at_; }
 
  private:
   const KafkaPlan& plan_;
   std::deque<KafkaClient> clients_;  // one for each thread
+  std::chrono::steady_clock::time_point advanced_at_;
 };
 
 // Counts offsets, including the gaps between records.

@@ -66,9 +66,11 @@ Outcome<> read_acls(KafkaConnection& broker, SourceInventory& inventory) {
 
 Outcome<> read_scram_users(KafkaConnection& broker, SourceInventory& inventory) {
   if (broker.lacks(UsersQuery::api)) return {};
-  const auto reply = broker.ask(UsersQuery());
+  UsersQuery query;
+  query.users.emplace();  // with null, Kafka does not answer a user who lacks the permission
+  const auto reply = broker.ask(query);
   if (!reply) return without_value(reply);
-  for (const ListedUsers::User& user : reply->users)
+  for (const auto& user : reply->users)
     inventory.users.push_back(user.name);
   std::ranges::sort(inventory.users);
   return {};

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -41,6 +42,8 @@ SourceSettings settings_from(const ListedSettings::Topic& listed) {
       .tombstone_age_ms = static_cast<std::uint64_t>(number("delete.retention.ms"))};
   if (all["cleanup.policy"].contains("delete") && number("retention.ms") >= 0)
     settings.retention_ms = static_cast<std::uint64_t>(number("retention.ms"));
+  if (all["cleanup.policy"].contains("delete") && number("retention.bytes") >= 0)
+    settings.retention_bytes = static_cast<std::uint64_t>(number("retention.bytes"));
   return settings;
 }
 
@@ -91,10 +94,25 @@ void update_partitions(TopicCopy& topic, const kafka::MetadataResponse::Topic& l
     PartitionCopy& partition = topic.partitions[static_cast<std::size_t>(one.index)];
     partition.index = one.index;
     partition.leader = one.leader;
+    partition.may_have_diverged |= partition.leader_epoch != one.leader_epoch;
+    partition.leader_epoch = one.leader_epoch;
     topic.replication_factor = std::min(topic.replication_factor, one.replicas.size());
   }
+}
+
+void update_source_topic(const KafkaPlan& plan, TopicCopy& topic,
+                         const kafka::MetadataResponse::Topic& listed) {
   if (listed.authorized_operations > 0 && (listed.authorized_operations & read_operation_bit) == 0)
     topic.failure = unreadable_topic;
+  const auto now = std::chrono::steady_clock::now();
+  const Outcome<> led = check_leaders(listed);
+  if (topic.outage.empty()) topic.outage_began = now;
+  topic.outage = led ? "" : led.error();
+  if (led)
+    update_partitions(topic, listed);
+  else if (topic.failure.empty() &&
+           (plan.is_dry_run || now - topic.outage_began >= plan.retry_time))
+    topic.failure = topic.outage;
 }
 
 Outcome<> list_source_topics(KafkaClient& client, const KafkaPlan& plan, TopicCopies& topics) {
@@ -105,16 +123,12 @@ Outcome<> list_source_topics(KafkaClient& client, const KafkaPlan& plan, TopicCo
   std::set<std::string> names;
   for (const auto& listed : reply->topics) {
     const std::string name = listed.name.value_or("");
-    const bool is_selected = !listed.is_internal && plan.selects(name);
-    // No broker lists the groups whose partition of that topic has no leader.
-    if (is_selected || name == "__consumer_offsets")
-      if (Outcome<> led = check_leaders(listed); !led) return led;
-    if (!is_selected) continue;
+    if (listed.is_internal || !plan.selects(name)) continue;
     const std::string source = fmt::format("{}/{:016x}{:016x}", reply->cluster_id.value_or(""),
                                            listed.id.high, listed.id.low);
     TopicCopy& topic = topics[name];
     if (topic.source != source) topic = {.name = name, .source = source};
-    update_partitions(topic, listed);
+    update_source_topic(plan, topic, listed);
     names.insert(name);
   }
   std::erase_if(topics, [&](const auto& one) { return !names.contains(one.first); });
@@ -151,6 +165,16 @@ Outcome<> read_bound(KafkaClient& client, TopicCopies& topics,
   return fault("Kafka has not listed the offsets of topic '{}'", missing.begin()->first.first);
 }
 
+// No broker lists the groups whose partition of that topic has no leader.
+Outcome<> check_coordinators(KafkaClient& client) {
+  MetadataQuery query;
+  query.topics.emplace().push_back({.name = "__consumer_offsets"});
+  const auto reply = client.metadata(query);
+  if (!reply || reply->topics.empty() || reply->topics.front().partitions.empty())
+    return without_value(reply);
+  return check_leaders(reply->topics.front());
+}
+
 // Before Kafka 2.6, the list of groups has no states.
 Outcome<bool> has_members(KafkaClient& client, std::int32_t broker,
                           const kafka::ListGroupsResponse::Group& listed) {
@@ -167,7 +191,7 @@ Outcome<bool> has_members(KafkaClient& client, std::int32_t broker,
 Outcome<SourceGroup> read_source_group(KafkaClient& client, const KafkaPlan& plan,
                                        std::int32_t broker,
                                        const kafka::ListGroupsResponse::Group& listed) {
-  if (listed.protocol_type == "share") return SourceGroup{.failure = "Warren has no share groups"};
+  if (listed.protocol_type == "share") return SourceGroup{.is_share_group = true};
   OffsetsQuery query;
   query.only.name = listed.name;
   query.requires_stable = plan.waits;
@@ -204,12 +228,17 @@ Outcome<SourceGroup> read_source_group(KafkaClient& client, const KafkaPlan& pla
 
 }  // namespace
 
-// The stable end is read last, so that it is below the end only if a transaction is open.
 Outcome<> survey_topics(KafkaClient& client, const KafkaPlan& plan, TopicCopies& topics) {
   if (Outcome<> listed = list_source_topics(client, plan, topics); !listed) return listed;
   auto added = viable(topics);
   std::erase_if(added, [](const TopicCopy& topic) { return !topic.settings.own.empty(); });
-  Outcome<> read = read_topic_settings(client, added);
+  if (Outcome<> read = read_topic_settings(client, added); !read) return read;
+  return survey_bounds(client, topics);
+}
+
+// The stable end is read last, so that it is below the end only if a transaction is open.
+Outcome<> survey_bounds(KafkaClient& client, TopicCopies& topics) {
+  Outcome<> read;
   for (const auto bound : {&PartitionCopy::start, &PartitionCopy::end, &PartitionCopy::stable_end})
     if (read) read = read_bound(client, topics, bound);
   return read;
@@ -220,10 +249,7 @@ Outcome<> survey_settings(KafkaClient& client, TopicCopies& topics) {
 }
 
 Outcome<SourceGroups> survey_groups(KafkaClient& client, const KafkaPlan& plan) {
-  MetadataQuery only_brokers;
-  only_brokers.topics.emplace();
-  if (const auto found = client.metadata(only_brokers); !found)
-    return std::unexpected(found.error());
+  if (const Outcome<> led = check_coordinators(client); !led) return std::unexpected(led.error());
   SourceGroups groups;
   for (const auto& [broker, address] : client.brokers()) {
     const auto reply = client.ask(broker, GroupsQuery());
@@ -236,6 +262,7 @@ Outcome<SourceGroups> survey_groups(KafkaClient& client, const KafkaPlan& plan) 
       if (*group != SourceGroup()) groups[listed.name] = *std::move(group);
     }
   }
+  if (const Outcome<> led = check_coordinators(client); !led) return std::unexpected(led.error());
   return groups;
 }
 

@@ -13,6 +13,7 @@ inline constexpr char unreadable_topic[] =
 
 // Updates the list of topics, their leaders and their bounds, and reads the settings of new ones.
 Outcome<> survey_topics(KafkaClient& client, const KafkaPlan& plan, TopicCopies& topics);
+Outcome<> survey_bounds(KafkaClient& client, TopicCopies& topics);
 // Reads the settings of all topics again.
 Outcome<> survey_settings(KafkaClient& client, TopicCopies& topics);
 Outcome<SourceGroups> survey_groups(KafkaClient& client, const KafkaPlan& plan);

@@ -58,21 +58,26 @@ auto TopicDestination::define(TopicCopy& topic, bool is_dry_run) const -> Outcom
                                         {"replication_factor", topic.replication_factor},
                                         {"settings", parsed(topic.settings.own)},
                                         {"inherited", parsed(topic.settings.inherited)},
+                                        {"diverged", topic.has_diverged},
                                         {"dry_run", is_dry_run}},
                            topic.failure);
   if (!answer) return std::unexpected(answer.error());
   topic.is_open = flag_at(*answer, "open");
   topic.began = std::chrono::steady_clock::now() -
                 std::chrono::milliseconds(json_util::integer_at(*answer, "age_ms"));
-  return Definition{count_at(*answer, "partitions").value_or(0), flag_at(*answer, "resumed"),
-                    sentences_at(*answer, "notes"), sentences_at(*answer, "omitted")};
+  return Definition{count_at(*answer, "partitions").value_or(0),
+                    flag_at(*answer, "resumed"),
+                    sentences_at(*answer, "notes"),
+                    sentences_at(*answer, "omitted"),
+                    count_at(*answer, "max_bytes").value_or(INT64_MAX),
+                    count_at(*answer, "max_age_ms").value_or(INT64_MAX),
+                    count_at(*answer, "max_compacted_bytes").value_or(INT64_MAX)};
 }
 
-// Once a topic has been cut over, what happens to the old one must not delete its records.
 Outcome<> TopicDestination::locate(TopicCopy& topic, bool trims) const {
   json::array starts;
   for (const PartitionCopy& one : topic.partitions)
-    starts.emplace_back(trims && (!topic.is_open || one.has_advanced) ? one.start : 0);
+    starts.emplace_back(trims ? one.start : 0);
   const auto answer = post(
       path_of(topic) + "/positions",
       json::object{{"source", topic.source}, {"id", kafka_copy_id}, {"starts", std::move(starts)}},
@@ -94,6 +99,7 @@ Outcome<> TopicDestination::locate(TopicCopy& topic, bool trims) const {
 }
 
 // If only Warren's start has passed an offset, auto.offset.reset could skip further records.
+// An offset behind an open transaction would skip the records that Warren's producers add.
 Outcome<std::string> TopicDestination::store_offsets(const std::string& name,
                                                      const SourceGroup& group,
                                                      const TopicCopies& topics) const {
@@ -105,12 +111,15 @@ Outcome<std::string> TopicDestination::store_offsets(const std::string& name,
       if (one.partition >= topic->second.partitions.size()) continue;
       const PartitionCopy& partition = topic->second.partitions[one.partition];
       const std::uint64_t lowest = one.offset < partition.start ? 0 : partition.destination_start;
+      const std::uint64_t highest =
+          partition.copied < partition.end ? partition.copied : one.offset;
       if (requests.empty() || requests.back().size() == group_offsets_per_request)
         requests.emplace_back();
-      requests.back().push_back(json::object{{"topic", topic_name},
-                                             {"partition", one.partition},
-                                             {"offset", std::max(one.offset, lowest)},
-                                             {"metadata", one.metadata}});
+      requests.back().push_back(
+          json::object{{"topic", topic_name},
+                       {"partition", one.partition},
+                       {"offset", std::max(std::min(one.offset, highest), lowest)},
+                       {"metadata", one.metadata}});
     }
   }
   std::string refusal;

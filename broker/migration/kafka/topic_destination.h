@@ -17,6 +17,8 @@ class TopicDestination {
     std::uint64_t existing_partitions = 0;
     bool is_resumed = false;
     std::vector<std::string> notes, omitted_settings;
+    // A partition's limits, including those of policies. INT64_MAX means none.
+    std::uint64_t max_bytes = 0, max_age_ms = 0, max_compacted_bytes = 0;
   };
 
   explicit TopicDestination(const KafkaPlan& plan);
@@ -25,7 +27,8 @@ class TopicDestination {
   Outcome<json::value> status() const;
   // Creates or updates the topic, which refuses producers until open().
   Outcome<Definition> define(TopicCopy& topic, bool is_dry_run) const;
-  // Reads the positions and bounds. `trims` first deletes the records below the source's starts.
+  // Reads the positions and bounds. `trims` first deletes the records below the source's starts,
+  // unless the topic is open.
   Outcome<> locate(TopicCopy& topic, bool trims) const;
   // Returns the refusal, which is empty if all offsets are stored.
   Outcome<std::string> store_offsets(const std::string& name, const SourceGroup& group,

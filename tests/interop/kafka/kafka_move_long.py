@@ -1,6 +1,8 @@
 """`warrenctl move_from` from Apache Kafka, with TLS, SASL and ACLs. Its user may only read."""
 
+import os
 import random
+import signal
 import threading
 import uuid
 from collections.abc import Iterator, Mapping
@@ -21,6 +23,7 @@ from confluent_kafka.admin import (
     UserScramCredentialUpsertion,
 )
 from house import MoveCommand
+from kafka_client import KafkaClient
 from kafka_cluster import KafkaCluster
 from warren_cluster import wait_until
 
@@ -36,7 +39,7 @@ def finish(futures: Mapping[Any, Future[Any]]) -> None:
 
 
 class SecuredKafka(ApacheKafka):
-    """Clients of the plain listener may do everything."""
+    """Clients of the plain listener may do everything. Node 2 is no controller, so it may fail."""
 
     def __init__(self) -> None:
         super().__init__(nodes=(1, 2))
@@ -47,8 +50,11 @@ class SecuredKafka(ApacheKafka):
 
     def settings_of(self, node: int) -> dict[str, object]:
         usual = super().settings_of(node)
+        if node == 2:
+            usual |= {"process.roles": "broker", "listeners": f"PLAINTEXT://{self.address(2)}"}
         scram = LOGIN_MODULE.format("scram.Scram", "")
         return usual | {
+            "controller.quorum.voters": f"1@{self.address(1, True)}",
             "listeners": f"{usual['listeners']},SASL_SSL://{self.address(node + 4)}",
             "listener.security.protocol.map":
                 "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL",
@@ -62,7 +68,7 @@ class SecuredKafka(ApacheKafka):
             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
             "super.users": "User:ANONYMOUS",
             "min.insync.replicas": 1,
-            "offsets.topic.replication.factor": 1,
+            "offsets.topic.replication.factor": 2,
             "offsets.topic.num.partitions": 2,
             "transaction.state.log.replication.factor": 1,
             "transaction.state.log.num.partitions": 1,
@@ -130,6 +136,24 @@ def contents(broker: ApacheKafka | KafkaCluster, topic: str, partition: int = 0)
     return found
 
 
+def commit(kafka: ApacheKafka, group: str, topic: str, offset: int) -> None:
+    consumer = consumer_of(kafka, group)
+    consumer.commit(offsets=[TopicPartition(topic, 0, offset)], asynchronous=False)
+    consumer.close()
+
+
+def committed(cluster: KafkaCluster, group: str, topic: str) -> int:
+    with KafkaClient(cluster.kafka_address(1)).log_in("guest") as client:
+        return client.committed(group, topic, 0)[0]
+
+
+def send(producer: Producer, topic: str, *values: bytes, partition: int = 0) -> None:
+    """Each value is a batch."""
+    for value in values:
+        producer.produce(topic, value, b"key", partition)
+        assert producer.flush(PATIENCE_S) == 0
+
+
 def next_value(consumer: Consumer) -> object:
     record = consumer.poll(timing.HANG_S)
     assert record is not None
@@ -137,9 +161,10 @@ def next_value(consumer: Consumer) -> object:
     return record.value()
 
 
-def move(cluster: KafkaCluster, uri: str, topics: str, *options: str, status: int = 0) -> str:
+def move(cluster: KafkaCluster, uri: str, topics: str, *options: str, status: int = 0,
+         timeout_s: int = 60) -> str:
     with MoveCommand(cluster.http_address(1), uri, "--topics", topics, "--no-wait",
-                     "--timeout", "60", *options) as command:
+                     "--timeout", str(timeout_s), *options) as command:
         assert command.end() == status, command.output
         assert "secret" not in command.output
         return command.output
@@ -221,7 +246,7 @@ def test_consumers_continue_behind_aborted_transactions(kafka: SecuredKafka,
     assert next_value(busy) == b"first 0"
     with MoveCommand(cluster.http_address(1), kafka.uri(), "--topics", topic,
                      "--grace", "1") as command:
-        command.says("has an open transaction")
+        command.says(f"partition 0 of topic '{topic}' has an open transaction at offset 12")
         other.commit_transaction()
         command.says("group 'busy' has consumers")
         assert [next_value(busy), next_value(busy)] == [b"first 1", b"first 2"]
@@ -299,6 +324,93 @@ def test_kills_of_the_command_and_of_nodes(kafka: SecuredKafka, cluster: KafkaCl
         stop.set()
     move(cluster, kafka.uri(), topic)
     assert [contents(cluster, topic, one) for one in range(partitions)] == expected
+
+
+def test_a_topic_above_its_retention(kafka: SecuredKafka, cluster: KafkaCluster) -> None:
+    topic = kafka.create_topic(1, {"retention.bytes": "100000"})
+    send(kafka.producer(), topic, *[bytes(10_000)] * 50)
+    commit(kafka, "slow", topic, 5)
+    assert "only the newest 100000" in move(cluster, kafka.uri(), topic, "--dry-run")
+    assert "group 'slow' is at offset 5" in move(cluster, kafka.uri(), topic, status=INCOMPLETE)
+    commit(kafka, "slow", topic, 45)
+    assert "Retention has shortened" in move(cluster, kafka.uri(), topic)
+    assert committed(cluster, "slow", topic) == 45
+
+
+def test_an_open_transaction_can_be_left_behind(kafka: SecuredKafka, cluster: KafkaCluster) -> None:
+    topic, producer = kafka.create_topic(), kafka.producer({"transactional.id": "hanging"})
+    send(kafka.producer(), topic, b"plain")
+    producer.init_transactions()
+    producer.begin_transaction()
+    send(producer, topic, b"open")
+    commit(kafka, "uncommitted", topic, 2)
+    assert "transaction at offset 1" in move(cluster, kafka.uri(), topic, "--allow-degraded")
+    assert committed(cluster, "uncommitted", topic) == 1
+    producer.abort_transaction()
+
+
+@pytest.mark.parametrize(("codec", "size"), [("none", 9_900_000), ("zstd", 20_000_000)])
+def test_large_batches_are_held_one_at_a_time(kafka: SecuredKafka, cluster: KafkaCluster,
+                                              codec: str, size: int) -> None:
+    topic, producer = kafka.create_topic(4), kafka.producer({"compression.type": codec})
+    for partition in range(4):
+        send(producer, topic, bytes(size), bytes(size), partition=partition)
+    with MoveCommand(cluster.http_address(1), kafka.uri(), "--topics", topic,
+                     "--no-wait") as command:
+        peak_mib = command.peak_memory_mib()
+        command.succeeds()
+    print(f"{peak_mib:.0f} MiB")
+    assert peak_mib < 128
+
+
+def test_a_broker_fails_and_returns_without_its_last_records(kafka: SecuredKafka,
+                                                             cluster: KafkaCluster) -> None:
+    lossy = ("followed", "regrown", "compacted", "shorter")
+    replicas = {topic: [2] for topic in (*lossy, "intact")} | {"safe": [2, 1], "other": [1]}
+    finish(kafka.admin.create_topics([
+        NewTopic(topic, 1, replica_assignment=[nodes],
+                 config={"cleanup.policy": "compact"} if topic == "compacted" else {})
+        for topic, nodes in replicas.items()]))
+    producer = kafka.producer({"enable.idempotence": False})
+    for topic in replicas:
+        send(producer, topic, b"old 0", b"old 1")
+    commit(kafka, "safe", "safe", 1)
+
+    def follow(topics: str) -> MoveCommand:
+        return MoveCommand(cluster.http_address(1), f"kafka://{kafka.address(2)}",
+                           "--topics", topics, "--grace", "3600")
+
+    with follow("regrown|compacted|shorter|intact") as command:
+        command.says("caught up")
+    with follow("safe") as command, follow("followed") as paused:
+        command.says("caught up")
+        paused.says("caught up")
+        paused.process.send_signal(signal.SIGSTOP)
+        kafka.kill(2)
+        send(producer, "safe", b"after the failover")
+        wait_until(lambda: contents(cluster, "safe") == contents(kafka, "safe"), interval=1)
+        move(cluster, kafka.uri(), "safe")
+        assert committed(cluster, "safe", "safe") == 1
+        for options in (["--dry-run"], []):
+            output = move(cluster, kafka.uri(), "intact|other", *options, status=INCOMPLETE,
+                          timeout_s=5)
+            assert "topic 'intact' has no leader" in output
+        assert contents(cluster, "other") == contents(kafka, "other")
+
+        for topic in lossy:
+            [segment] = kafka.data.glob(f"node2/{topic}-0/*.log")
+            os.truncate(segment, segment.stat().st_size // 2)
+        kafka.resume(2)
+        for topic in ("followed", "regrown", "compacted", "intact"):
+            send(producer, topic, b"new 1", b"new 2")
+        paused.process.send_signal(signal.SIGCONT)
+        paused.says("Kafka has lost or replaced")
+    for topic in lossy:
+        assert "Kafka has lost" in move(cluster, kafka.uri(), topic, status=INCOMPLETE)
+    send(producer, "shorter", b"new 1", b"new 2")
+    finish(kafka.admin.delete_records([TopicPartition("shorter", 0, 2)]))
+    assert "Kafka has lost" in move(cluster, kafka.uri(), "shorter", status=INCOMPLETE)
+    move(cluster, kafka.uri(), "intact")
 
 
 def test_what_cannot_be_copied_is_named(kafka: SecuredKafka, cluster: KafkaCluster) -> None:

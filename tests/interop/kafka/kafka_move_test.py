@@ -3,10 +3,14 @@ needs Apache Kafka."""
 
 import contextlib
 import dataclasses
+import http.client
+import http.server
 import pathlib
 import random
+import threading
+import time
 import uuid
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
@@ -121,9 +125,9 @@ def new(cluster: KafkaCluster) -> Iterator[Side]:
         yield side
 
 
-def start_move(old: Side, new: Side, *options: str, uri: str = "") -> MoveCommand:
+def start_move(old: Side, new: Side, *options: str, uri: str = "", node: str = "") -> MoveCommand:
     uri = uri or f"kafka://{old.vhost}%3Aguest:guest@{old.cluster.bootstrap_servers()}"
-    return MoveCommand(new.cluster.http_address(1), uri, "--vhost", new.vhost, *options)
+    return MoveCommand(node or new.cluster.http_address(1), uri, "--vhost", new.vhost, *options)
 
 
 def move(old: Side, new: Side, *options: str, status: int = 0, uri: str = "") -> str:
@@ -135,6 +139,36 @@ def move(old: Side, new: Side, *options: str, status: int = 0, uri: str = "") ->
 def copy_and_kill(old: Side, new: Side) -> None:
     with start_move(old, new, "--grace", "3600") as command:
         command.says("caught up")
+
+
+@contextlib.contextmanager
+def proxy_to(new: Side, admits: Callable[[str], bool]) -> Iterator[str]:
+    """Its address. It answers with 503 unless `admits` returns true for the path."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            if not admits(self.path):
+                self.send_error(503)
+                return
+            connection = http.client.HTTPConnection(new.cluster.http_address(1))
+            with contextlib.closing(connection):
+                connection.request(self.command, self.path, body, dict(self.headers))
+                response = connection.getresponse()
+                self.send_response(response.status)
+                self.send_header("Content-Type", response.getheader("Content-Type", ""))
+                self.end_headers()
+                self.wfile.write(response.read())
+
+        def do_POST(self) -> None:
+            self.do_GET()
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        try:
+            yield f"127.0.0.1:{server.server_port}"
+        finally:
+            server.shutdown()
 
 
 def test_records_offsets_and_settings_are_kept(old: Side, new: Side) -> None:
@@ -207,6 +241,72 @@ def test_a_further_run_adds_late_records_and_undoes_nothing(old: Side, new: Side
     assert "a client has written to partition 0" in move(old, new, status=INCOMPLETE)
 
 
+def test_a_further_run_reports_a_gap_and_deletes_nothing(old: Side, new: Side) -> None:
+    old.client.commit("g", "t", 0, 1)
+    move(old, new)
+    old.client.produce("t", 0, [b"2", b"3", b"4"])
+    old.change(DELETE_RECORDS, topics=one_partition("t", 0, offset=4))
+    for _ in range(2):
+        assert "deleted the offsets 2 to 3" in move(old, new, status=INCOMPLETE)
+    move(old, new, "--allow-degraded")
+    assert [one.offset for one in new.client.read("t", 0, 4)] == [0, 1, 4]
+    assert new.client.committed("g", "t", 0) == (1, "")
+
+
+def test_progress_restarts_the_timeout(old: Side, new: Side) -> None:
+    copy_and_kill(old, new)
+    for _ in range(4):
+        old.client.produce("t", 0, [bytes(900_000)])
+    steps = [(0, False), (3, True), (0, False)]
+
+    def admits(path: str) -> bool:
+        delay_s, passes = steps.pop(0) if steps and "/restore" in path else (0, True)
+        time.sleep(delay_s)
+        return passes
+
+    with (proxy_to(new, admits) as node,
+          start_move(old, new, "--no-wait", "--timeout", "3", node=node) as command):
+        command.succeeds()
+    assert not steps
+
+
+def test_the_cutover_does_not_define_unchanged_topics(old: Side, new: Side) -> None:
+    paths: list[str] = []
+
+    def admits(path: str) -> bool:
+        paths.append(path.rpartition("/")[2])
+        return True
+
+    member = old.client.join("g", "t")
+    with proxy_to(new, admits) as node, start_move(old, new, "--grace", "0", node=node) as command:
+        command.says("caught up")
+        paths.clear()
+        old.client.leave("g", member)
+        command.succeeds()
+    assert paths[0] == "positions"
+
+
+def test_created_and_adopted_topics_are_alike(old: Side, new: Side) -> None:
+    old.client.create_topic("adopted")
+    new.client.create_topic("adopted", factor=3)
+    move(old, new)
+    for topic in ("t", "adopted"):
+        assert new.client.factor_of(topic) == 1
+        assert new.api.get(f"exchanges/{new.vhost}/{topic}")["arguments"]["x-kafka-topic"]
+
+
+def test_an_unfinished_copy_is_diagnosed(old: Side, new: Side) -> None:
+    finding = f"migration from Kafka, such as 't' in vhost '{new.vhost}'"
+
+    def is_reported() -> bool:
+        return any(finding in row["summary"] for row in new.api.get("warren/problems"))
+
+    copy_and_kill(old, new)
+    wait_until(is_reported)
+    move(old, new)
+    wait_until(lambda: not is_reported())
+
+
 def test_only_an_empty_topic_at_the_destination_is_used(old: Side, new: Side) -> None:
     for topic in ("used", "wider", "clash"):
         old.client.create_topic(topic)
@@ -266,9 +366,18 @@ def test_records_that_the_destination_drops_are_reported(old: Side, new: Side) -
                {"pattern": ".*", "definition": {"max-length-bytes": 100}})
     old.client.produce("t", 0, [bytes(1000)])
     old.client.commit("g", "t", 0, 1)
-    assert "Retention has shortened partition 0" in move(old, new, status=INCOMPLETE)
-    assert new.client.committed("g", "t", 0) == (2, "")
+    old.client.create_topic("keys", 1, {"cleanup.policy": "compact"})
+    old.client.produce("keys", 0, [Record(bytes(1000), b"key")])
+    plan = move(old, new, "--dry-run")
+    assert "keep only the newest 100." in plan
+    assert "refuses its producers from 100 on" in plan
+    output = move(old, new, status=INCOMPLETE)
+    assert "limits are lower than Kafka's" in output
+    assert "group 'g' is at offset 1 of partition 0" in output
+    assert new.client.committed("g", "t", 0)[0] == -1
+    assert new.client.offer("t", 0, [b"early"])[0] == NOT_ENOUGH_REPLICAS
     move(old, new, "--allow-degraded")
+    assert new.client.committed("g", "t", 0) == (2, "")
 
 
 @pytest.mark.parametrize("limit", ["max-stored-bytes", "max-queues"])
@@ -286,6 +395,7 @@ def test_tls_and_a_password_file(old: Side, new: Side, authority: Authority, tls
     for wrong, status, reason in ((uri, FAILED, "certificate"), (trusted, FAILED, "refuses user"),
                                   (uri.replace("kafkas", "kafka"), FAILED, "kafkas://"),
                                   (uri + "?sasl=gssapi", USAGE, "SCRAM-SHA-512"),
+                                  (uri + f",127.0.0.1:{tls_port}", USAGE, "only one of"),
                                   (uri + "/t", USAGE, "--topics")):
         output = move(old, new, uri=wrong, status=status)
         assert reason in output

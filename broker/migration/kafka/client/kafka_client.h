@@ -26,10 +26,11 @@ class KafkaClient {
   // The broker that last answered metadata().
   KafkaConnection& contact() { return connection_to(contact_); }
   template <typename Query>
-  Outcome<KafkaReply<Query>> ask(std::int32_t broker, const Query& query) {
+  Outcome<KafkaReply<Query>> ask(std::int32_t broker, const Query& query,
+                                 const BeforeLargeData& before_large = {}) {
     const auto found = brokers_.find(broker);
     if (found == brokers_.end()) return fault("Kafka's broker {} is not running", broker);
-    return connection_to(found->second).ask(query);
+    return connection_to(found->second).ask(query, before_large);
   }
 
  private:

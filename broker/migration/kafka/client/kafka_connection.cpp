@@ -9,9 +9,9 @@
 #include <boost/asio/write.hpp>
 #include <chrono>
 #include <cstddef>
-#include <random>
 #include <string_view>
 
+#include "broker/auth/scram/scram_keys.h"
 #include "broker/config/endpoint.h"
 #include "broker/migration/kafka/client/sasl_login.h"
 #include "broker/tls/blocking_client.h"
@@ -42,6 +42,8 @@ std::string_view meaning_of(KafkaError error) {
       return "the broker does not know it";
     case KafkaError::leader_not_available:
     case KafkaError::not_leader_or_follower:
+    case KafkaError::fenced_leader_epoch:
+    case KafkaError::unknown_leader_epoch:
     case KafkaError::offset_not_available:
       return "its leader is changing";
     case KafkaError::coordinator_load_in_progress:
@@ -90,9 +92,7 @@ Outcome<> KafkaConnection::log_in() {
   if (offer->error != KafkaError::none)
     return fault("it does not offer {}, but {}: choose one with ?sasl=MECHANISM", uri_.sasl,
                  fmt::join(offer->mechanisms, ", "));
-  std::random_device random;
-  const std::string nonce =
-      fmt::format("{:08x}{:08x}{:08x}{:08x}", random(), random(), random(), random());
+  const std::string nonce = auth::make_scram_nonce();
   return sasl_login(uri_.sasl, uri_.account, nonce, [&](std::string text) -> Outcome<std::string> {
     LoginQuery query;
     query.data = Bytes(std::move(text));
@@ -114,7 +114,8 @@ std::optional<kafka::Version> KafkaConnection::version_of(const kafka::Api& api)
 }
 
 Outcome<Bytes> KafkaConnection::exchange(const kafka::Api& api, kafka::Version version,
-                                         const kafka::Pieces& body) {
+                                         const kafka::Pieces& body,
+                                         const BeforeLargeData& before_large) {
   kafka::Pieces payload, frame;
   kafka::Writer(payload, 0, false)(api.key, version, ++correlation_id_, kafka_client_id);
   payload.append(body);
@@ -131,6 +132,10 @@ Outcome<Bytes> KafkaConnection::exchange(const kafka::Api& api, kafka::Version v
   kafka::Reader(*head, 0, false)(size, id);
   if (id != correlation_id_ || size < sizeof id || size > max_kafka_response_bytes)
     return fault("what it sent is not a response in Kafka's protocol");
+  if (size > large_data_bytes && before_large) {
+    before_large();
+    socket_->expire_after(kafka_request_timeout);
+  }
   return read_exactly(*socket_, size - sizeof id);
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/base/bytes.h"
+#include "broker/migration/kafka/client/large_data.h"
 #include "broker/migration/kafka/client/messages.h"
 #include "broker/migration/types.h"
 #include "broker/protocols/kafka/codec/reader.h"
@@ -38,11 +39,11 @@ class KafkaConnection {
 
   // Brokers close connections that are idle or whose login has expired, so it tries a new one too.
   template <typename Query>
-  Outcome<KafkaReply<Query>> ask(const Query& query) {
+  Outcome<KafkaReply<Query>> ask(const Query& query, const BeforeLargeData& before_large = {}) {
     if (socket_)
-      if (auto reply = call(query)) return reply;
+      if (auto reply = call(query, before_large)) return reply;
     if (const Outcome<> opened = open(); !opened) return close_with(opened.error());
-    auto reply = call(query);
+    auto reply = call(query, before_large);
     if (!reply) return close_with(reply.error());
     return reply;
   }
@@ -51,7 +52,7 @@ class KafkaConnection {
 
  private:
   template <typename Query>
-  Outcome<KafkaReply<Query>> call(const Query& query) {
+  Outcome<KafkaReply<Query>> call(const Query& query, const BeforeLargeData& before_large = {}) {
     const std::optional<kafka::Version> version = version_of(Query::api);
     if (!version)
       return fault("it serves none of the versions {} to {} of {}", Query::api.min, Query::api.max,
@@ -61,7 +62,7 @@ class KafkaConnection {
     kafka::Writer writer(body, *version, is_flexible);
     writer.write_tagged_fields();
     writer(query);
-    Outcome<Bytes> frame = exchange(Query::api, *version, body);
+    Outcome<Bytes> frame = exchange(Query::api, *version, body, before_large);
     if (!frame) return fault("no answer to {}: {}", Query::api.name, frame.error());
     KafkaReply<Query> reply;
     reply.frame = *std::move(frame);
@@ -75,7 +76,8 @@ class KafkaConnection {
   Outcome<> open();
   Outcome<> log_in();
   std::optional<kafka::Version> version_of(const kafka::Api& api) const;
-  Outcome<Bytes> exchange(const kafka::Api& api, kafka::Version version, const kafka::Pieces& body);
+  Outcome<Bytes> exchange(const kafka::Api& api, kafka::Version version, const kafka::Pieces& body,
+                          const BeforeLargeData& before_large);
   std::unexpected<std::string> close_with(const std::string& error);
 
   const Uri uri_;

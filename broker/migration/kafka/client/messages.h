@@ -19,6 +19,7 @@
 #include "broker/protocols/kafka/codec/messages/list_offsets.h"
 #include "broker/protocols/kafka/codec/messages/metadata.h"
 #include "broker/protocols/kafka/codec/messages/sasl.h"
+#include "broker/protocols/kafka/codec/messages/scram_credentials.h"
 
 namespace warren::migration {
 
@@ -124,43 +125,6 @@ struct AclsQuery {
   }
 };
 
-struct ListedUsers {
-  struct Credential {
-    std::int8_t mechanism = 0;
-    std::int32_t iterations = 0;
-
-    static void fields(auto& self, auto& io) { io(self.mechanism, self.iterations); }
-  };
-  struct User {
-    std::string name;
-    KafkaError error = KafkaError::none;
-    std::optional<std::string> message;
-    std::vector<Credential> credentials;
-
-    static void fields(auto& self, auto& io) {
-      io(self.name, self.error, self.message, self.credentials);
-    }
-  };
-
-  std::int32_t throttle_time_ms = 0;
-  KafkaError error = KafkaError::none;
-  std::optional<std::string> message;
-  std::vector<User> users;
-
-  static void fields(auto& self, auto& io) {
-    io(self.throttle_time_ms, self.error, self.message, self.users);
-  }
-};
-
-struct UsersQuery {
-  static constexpr kafka::Api api{.key = 50, .name = "DescribeUserScramCredentials", .flexible = 0};
-  using Response = ListedUsers;
-
-  std::vector<std::int8_t> users;  // always empty, which means all
-
-  static void fields(auto& self, auto& io) { io(self.users); }
-};
-
 // A request with the versions that a migration can use.
 template <typename Request, kafka::Version min, kafka::Version max,
           typename Answer = typename Request::Response>
@@ -184,6 +148,7 @@ using FetchQuery = KafkaQuery<kafka::FetchRequest, 7, 10, FetchedTopics>;
 using GroupsQuery = KafkaQuery<kafka::ListGroupsRequest, 0, 4>;
 using MembersQuery = KafkaQuery<kafka::DescribeGroupsRequest, 0, 4>;
 using OffsetsQuery = KafkaQuery<kafka::OffsetFetchRequest, 2, 7>;
+using UsersQuery = KafkaQuery<kafka::DescribeUserScramCredentialsRequest, 0, 0>;
 using SizesQuery = KafkaQuery<kafka::DescribeLogDirsRequest, 1, 3>;
 
 }  // namespace warren::migration

@@ -13,6 +13,7 @@
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/catalog/topics/guarded_topics.h"
 #include "broker/catalog/topics/leader_epochs.h"
+#include "broker/catalog/topics/migration_marks.h"
 #include "broker/protocols/kafka/monitoring/enabled_nodes.h"
 
 namespace warren::kafka {
@@ -78,6 +79,24 @@ std::optional<inspect::Problem> lost_partitions(const catalog::Topic& topic,
       .vhost = topic.vhost()};
 }
 
+// One for each vhost.
+void add_unfinished_copies(const catalog::Snapshot& catalog,
+                           const std::function<bool(const std::string&)>& sees_vhost,
+                           std::vector<inspect::Problem>& problems) {
+  std::set<std::string> vhosts;
+  for (const catalog::Topic& topic : list_topics(catalog))
+    if (is_being_copied(topic.definition()) && sees_vhost(topic.vhost()) &&
+        vhosts.insert(topic.vhost()).second)
+      problems.push_back(
+          {.kind = "missing_partition",
+           .summary = fmt::format("Producers cannot use the topics of an unfinished migration from "
+                                  "Kafka, such as '{}' in vhost '{}'.",
+                                  topic.name(), topic.vhost()),
+           .action = "If it has ended, run the same 'warrenctl move_from' again. To give up, "
+                     "delete the topics.",
+           .vhost = topic.vhost()});
+}
+
 // One for each restore.
 std::vector<inspect::Problem> locked_topics(
     const catalog::Snapshot& catalog, const std::function<bool(const std::string&)>& sees_vhost) {
@@ -110,6 +129,7 @@ std::vector<inspect::Problem> topic_problems(
   if (!is_enabled_on_any_node(catalog)) return {};
   std::vector<inspect::Problem> problems = locked_topics(catalog, sees_vhost);
   if (catalog.topics().by_name.empty()) return problems;
+  add_unfinished_copies(catalog, sees_vhost, problems);
   const std::set<QueueId> bound = bound_partitions(catalog);
   std::size_t count = 0;
   for (const catalog::Topic& topic : list_topics(catalog)) {

@@ -121,7 +121,8 @@ awaitable<Response> define_copied_topic(Context& context, Request request) {
                            json_util::count_at(*body, "partitions").value_or(0),
                            json_util::count_at(*body, "replication_factor").value_or(1),
                            json_util::member(*body, "settings"),
-                           json_util::member(*body, "inherited")};
+                           json_util::member(*body, "inherited"),
+                           json_util::flag_at(*body, "diverged")};
   if (wanted.source.empty() || wanted.source.size() > max_migration_source_bytes)
     co_return bad_request(fmt::format("source needs 1 to {} bytes", max_migration_source_bytes));
   const auto catalog = context.catalog();
@@ -129,6 +130,9 @@ awaitable<Response> define_copied_topic(Context& context, Request request) {
   const std::uint64_t now_ms = runtime::wall_ms_now();
   json::object out{{"partitions", topic ? topic->partition_count() : 0}};
   if (topic && is_copy_of(*topic, wanted.source)) {
+    if (!catalog::migration_mark(topic->definition(), catalog::migration_diverged_mark).empty())
+      co_return bad_request(
+          "it has records that Kafka has lost. To copy it again, delete it there");
     const auto began = catalog::migration_mark(topic->definition(), catalog::migration_began_mark);
     const auto began_ms =
         static_cast<std::uint64_t>(json_util::integer_of(json_util::parsed(began)));
@@ -150,13 +154,16 @@ awaitable<Response> define_copied_topic(Context& context, Request request) {
     Response changed = co_await answer_change(context, request, std::move(command));
     if (changed.status >= 300) co_return changed;
   }
+  out["max_bytes"] = plan->max_bytes;
+  out["max_age_ms"] = plan->max_age_ms;
+  out["max_compacted_bytes"] = plan->max_compacted_bytes;
   out["notes"] = std::move(plan->notes);
   out["omitted"] = std::move(plan->omitted);
   co_return Response{200, std::move(out)};
 }
 
-// Deletes each partition's records below its entry in `starts`. The ends are read before the
-// positions, so an end is higher only if a client has written to the partition.
+// Deletes each partition's records below its entry in `starts`, unless the topic is open. The ends
+// are read before the positions, so an end is higher only if a client has written to the partition.
 awaitable<Response> locate_copied_topic(Context& context, Request request) {
   if (auto refused = refuse_migration(context, request)) co_return *std::move(refused);
   const auto body = members_of(request);
@@ -173,6 +180,7 @@ awaitable<Response> locate_copied_topic(Context& context, Request request) {
   if (!ends) co_return ends.error();
   if (auto refused = refuse_backup(context)) co_return *std::move(refused);
   const std::vector<const catalog::QueueInfo*> streams = topic->streams();
+  const bool trims = catalog::is_being_copied(topic->definition());
   GroupWriter writer(context.service());
   for (std::size_t i = 0; i < starts.size(); ++i) {
     queue::Publish query;
@@ -180,7 +188,8 @@ awaitable<Response> locate_copied_topic(Context& context, Request request) {
     query.restored = {.as = queue::RestoredAs::ready,
                       .position = {id, queue::RestorePosition::query_index}};
     writer.add(streams[i]->group, std::move(query));
-    const std::int64_t start = std::max<std::int64_t>(json_util::integer_of(starts[i]), 0);
+    const std::int64_t start =
+        trims ? std::max<std::int64_t>(json_util::integer_of(starts[i]), 0) : 0;
     const queue::StreamTrim trim{streams[i]->id, Ordinal(static_cast<std::uint64_t>(start))};
     writer.add(streams[i]->group,
                queue::PartCommand{{}, queue::stream_bounds_part_id, trim.encode()});

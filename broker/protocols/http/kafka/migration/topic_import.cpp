@@ -6,9 +6,12 @@
 #include <utility>
 #include <variant>
 
+#include "broker/catalog/policy/queue_settings.h"
 #include "broker/catalog/topics/migration_marks.h"
+#include "broker/catalog/topics/requested_replicas.h"
 #include "broker/catalog/topics/topic_description.h"
 #include "broker/catalog/topics/topic_directory.h"
+#include "broker/catalog/topics/topic_editor.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/kafka/handlers/topics/topic_planner.h"
 
@@ -30,19 +33,15 @@ class TopicImporter {
         now_ms_(now_ms) {}
 
   Step create() {
-    const std::uint64_t replicas = catalog::replication_factor(catalog_);
-    if (wanted_.replication_factor > replicas)
-      result_.notes.emplace_back(
-          fmt::format("it gets {} replicas instead of {}", replicas, wanted_.replication_factor));
     planner_.create({.name = wanted_.name,
                      .partitions = partition_count(),
-                     .replication_factor = static_cast<std::int16_t>(
-                         std::min(wanted_.replication_factor, replicas))});
+                     .replication_factor = static_cast<std::int16_t>(choose_factor())});
     if (Step planned = take_planned(); !planned) return planned;
     auto& definition = std::get<catalog::CreateTopic>(result_.commands.back()).definition;
     catalog::AlterTopic change{.set = differences_from(definition)};
     add_marks(change);
     definition.settings = catalog::altered_settings(definition.settings, change);
+    find_limits(definition, nullptr);
     return {};
   }
 
@@ -64,11 +63,18 @@ class TopicImporter {
     if (!is_resumed) {
       result_.notes.emplace_back("it exists without records, and gets Kafka's settings");
       add_marks(change);
+      change.set.push_back(catalog::factor_setting(choose_factor()));
     }
+    if (wanted_.has_diverged) change.set.push_back({catalog::migration_diverged_mark, "true"});
+    catalog::TopicDefinition altered = definition;
+    altered.settings = catalog::altered_settings(definition.settings, change);
     if (!change.set.empty()) result_.commands.emplace_back(std::move(change));
-    if (topic.partition_count() >= wanted_.partitions) return {};
-    planner_.extend({.name = wanted_.name, .count = partition_count()});
-    return take_planned();
+    if (topic.partition_count() < wanted_.partitions) {
+      planner_.extend({.name = wanted_.name, .count = partition_count()});
+      if (Step planned = take_planned(); !planned) return planned;
+    }
+    find_limits(altered, &topic);
+    return {};
   }
 
   TopicImport take() { return std::move(result_); }
@@ -76,6 +82,38 @@ class TopicImporter {
  private:
   std::int32_t partition_count() const {
     return static_cast<std::int32_t>(std::min<std::uint64_t>(wanted_.partitions, INT32_MAX));
+  }
+
+  std::uint32_t choose_factor() {
+    const std::uint32_t replicas = catalog::replication_factor(catalog_);
+    if (wanted_.replication_factor <= replicas)
+      return static_cast<std::uint32_t>(wanted_.replication_factor);
+    result_.notes.emplace_back(
+        fmt::format("it gets {} replicas instead of {}", replicas, wanted_.replication_factor));
+    return replicas;
+  }
+
+  // REQUIRES: the planner has accepted the number of partitions.
+  void find_limits(const catalog::TopicDefinition& definition, const catalog::Topic* existing) {
+    const auto config = catalog::make_topic_config(definition, {});
+    const auto lower = [](std::uint64_t& limit, const auto& other) {
+      limit = std::min(limit, other.value_or(limit));
+    };
+    for (std::uint32_t number = 0; number < wanted_.partitions; ++number) {
+      catalog::QueueInfo stream{.vhost = wanted_.vhost,
+                                .name = catalog::partition_name(wanted_.name, number),
+                                .durable = true,
+                                .arguments = {{"x-queue-type", "longstr", "stream"}}};
+      if (existing != nullptr && existing->partition(number) != nullptr)
+        stream = *existing->partition(number);
+      stream.topic = config;
+      if (const auto retention = catalog::queue_settings(stream, *catalog_.policies()).stream) {
+        lower(result_.max_bytes, retention->max_octets);
+        lower(result_.max_age_ms, retention->max_age_ms);
+      }
+      lower(result_.max_compacted_bytes,
+            catalog::compacted_topic_limit(stream, *catalog_.policies()));
+    }
   }
 
   Step take_planned() {

@@ -18,11 +18,14 @@ struct SourceTopic {
   std::string vhost, name, source;
   std::uint64_t partitions = 0, replication_factor = 0;
   boost::json::value settings, inherited;  // its own, and its broker's defaults
+  bool has_diverged = false;
 };
 
 struct TopicImport {
   std::vector<catalog::Command> commands;
   boost::json::array notes, omitted;  // sentences for the operator
+  // The lowest limits of its partitions, including those of policies.
+  std::uint64_t max_bytes = INT64_MAX, max_age_ms = INT64_MAX, max_compacted_bytes = INT64_MAX;
 };
 
 // REQUIRES: a topic of that name is empty, or a copy of that source. An error is the refusal.

@@ -1,0 +1,16 @@
+// Finds out whether Kafka has truncated a partition and written other records at offsets that were
+// copied. That changes the last of them, so only the last batch of the copy is compared. Calls
+// block.
+#pragma once
+
+#include "broker/migration/kafka/client/kafka_client.h"
+#include "broker/migration/kafka/kafka_plan.h"
+#include "broker/migration/kafka/topic_copy.h"
+
+namespace warren::migration {
+
+// REQUIRES: the partition is not shorter than its copy.
+Outcome<bool> has_other_tail(KafkaClient& client, const KafkaPlan& plan, const TopicCopy& topic,
+                             const PartitionCopy& partition);
+
+}  // namespace warren::migration
