@@ -16,7 +16,8 @@ namespace warren::queue_group {
 namespace {
 
 // What a full compacted topic still accepts may take it to twice its limit, and this much further.
-constexpr std::uint64_t compacted_reserve_bytes = 16u << 20;
+// Ordinary tombstones always pass, because a topic may be far above a limit that is new.
+constexpr std::uint64_t compacted_reserve_bytes = 16u << 20, ordinary_tombstone_bytes = 4096;
 
 // Expired tombstones in the last row are removed only once another row follows, so that row must
 // not keep producers out.
@@ -139,9 +140,12 @@ bool Resolver::is_compacted_topic_full(QueueId stream, const queue::Publish& pub
     if (resent == StoredIds::all ||
         (batch && machine_.sequenced_producers().has_stored(stream, *batch)))
       return false;
-    if (used - *limit >= *limit + compacted_reserve_bytes) return true;
+    const bool has_reserve = used - *limit < *limit + compacted_reserve_bytes;
+    const std::uint64_t bytes = content.body.size() + content.properties.size();
+    if (!has_reserve && bytes > ordinary_tombstone_bytes * (batch ? batch->records : 1))
+      return true;
     // A batch has one outcome, so a refusal would also fail the ids that are stored.
-    if (resent == StoredIds::none &&
+    if ((resent == StoredIds::none || !has_reserve) &&
         (publish.upload_octets > 0 ||
          !records::has_only_tombstones({content.properties, content.native, content.body})))
       return true;

@@ -103,12 +103,13 @@ def test_the_cleaner_starts_before_the_limit_with_default_timers():
         assert time.monotonic() - began < 5 * 15, "each pass has waited for the interval"
 
 
-def test_tombstones_have_a_limit_too(api, kafka, set_policy, name):
+def test_only_large_tombstones_have_a_limit(api, kafka, set_policy, name):
     kafka.create_topic(name, 1, {"cleanup.policy": "compact", "min.compaction.lag.ms": "3600000"})
     set_policy("operator-policies", LIMIT)
     tombstone = Record(None, b"key", [("large", bytes(1_000_000))])
     assert [kafka.offer(name, 0, [tombstone])[0] for _ in range(18)] == [
         *[0] * 17, POLICY_VIOLATION]
+    kafka.produce(name, 0, [Record(None, b"key")])
     api.do("DELETE", f"warren/kafka/topics/%2F/{name}")
 
 
