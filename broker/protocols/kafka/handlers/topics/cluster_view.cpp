@@ -82,8 +82,8 @@ void ClusterView::show_as_requested(MetadataResponse::Partition& partition, std:
     if (is_omitted(partition.leader)) partition.leader = *stand_in;
   } else if (factor < replicas.size()) {
     const bool has_leader = !is_omitted(partition.leader);
-    std::ranges::stable_partition(replicas,
-                                  [this](std::int32_t id) { return responds(node_of_broker(id)); });
+    std::ranges::partition(replicas,
+                           [this](std::int32_t id) { return responds(node_of_broker(id)); });
     replicas.resize(factor);
     if (has_leader && is_omitted(partition.leader)) replicas.back() = partition.leader;
   }
