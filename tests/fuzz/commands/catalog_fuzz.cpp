@@ -65,7 +65,8 @@ class CheckedCatalog {
 
  private:
   void bootstrap() {
-    const Level level(draw_.one_of({4, 4, 4, 3, 2, 1}));
+    const int newest = fuzz::Choices::is_compared_with_release() ? 4 : 5;
+    const Level level(draw_.one_of({newest, newest, 4, 3, 2, 1}));
     Found found{.cluster_id = 1, .queue_groups = 3};
     for (std::uint32_t node = 1, count = draw_.one_of({3, 3, 1}); node <= count; ++node)
       found.nodes.push_back({fmt::format("n{}", node), NodeId(node), DiskId(node)});

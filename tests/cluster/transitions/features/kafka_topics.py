@@ -39,9 +39,9 @@ class KafkaTopics(Feature):
                     "partitions": self.broker.api.get(
                         api_path("warren", "kafka", "topics", self.vhost, topic))["partitions"],
                     **client.settings_of(topic, "retention.ms", *settings)}
-                yield MESSAGES, f"a repeated and an early batch in {topic}", [
+                yield MESSAGES, f"a repeated, the next and an early batch in {topic}", [
                     client.offer(topic, 1, self.last_batch, base_sequence=sequence, **PRODUCER)
-                    for sequence in (2, 9)]
+                    for sequence in (2, 4, 9)]
                 for partition in (0, 1):
                     last = client.produce(topic, partition, [Record(b"end", b"end")])
                     yield MESSAGES, f"{topic} {partition}", {
