@@ -16,8 +16,7 @@ constexpr char only_for_compatibility[] = "Ignored; accepted for compatibility w
 
 // The first matching row is used, so a row for one command must precede a general row.
 constexpr OptionHelp option_helps[] = {
-    {"--abandon",
-     "Give up the unfinished restore that has the other options, and unlock its topics"},
+    {"--abandon", "Give up an unfinished restore and unlock its topics; repeat its other options"},
     {"--across-all-vhosts", "Check the queues of all virtual hosts"},
     {"--address", "Connect to this host instead of the node's own address"},
     {"--address-family", "The kind of addresses to look up (default: IPv4)"},

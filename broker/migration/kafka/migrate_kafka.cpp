@@ -198,7 +198,8 @@ class KafkaMigration {
       return without_value(stored);
     topic.failure = fmt::format(
         "partition {} was copied up to offset {}, but Kafka has lost or replaced some of those "
-        "records. To copy it again, delete the topic at the destination",
+        "records. If clients use it, omit it with --topics. To copy it again, delete the topic at "
+        "the destination",
         one.index, one.copied);
     return {};
   }
@@ -207,7 +208,8 @@ class KafkaMigration {
     if (one.destination_end > one.copied && (!topic.is_open || one.end > one.copied))
       topic.failure = fmt::format(
           "a client has written to partition {} at the destination, so Kafka's records from offset "
-          "{} on cannot keep their offsets. To copy it again, delete the topic at the destination",
+          "{} on cannot keep their offsets. If clients use it, omit it with --topics. To copy it "
+          "again, delete the topic at the destination",
           one.index, one.copied);
     else if (topic.is_open && one.start > one.copied)
       findings_.add_loss(

@@ -124,7 +124,7 @@ def test_each_served_request_is_answered_in_every_version(apis, ask, client, top
 
 def test_a_reassignment_changes_only_the_reported_factor(ask, client, topic):
     for replicas, error, factor in [([1], 0, 1), ([2], 39, 1), ([1, 2, 3, 4], 39, 1), (None, 85, 1),
-                                    ([1, 2, 3], 0, 3)]:
+                                    ([9, 1], 39, 1), ([1, 2, 3], 0, 3)]:
         answer = ask("AlterPartitionReassignments", 0, Replicas=replicas)
         assert (all_named("ErrorCode", answer), client.factor_of(topic)) == ([0, error], factor)
 

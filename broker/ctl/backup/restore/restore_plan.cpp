@@ -310,6 +310,10 @@ class Planner {
     const std::string identity = identity_of(kind, row);
     bool exists = kind != "bindings" && present_.contains(identity);
     add_destination(kind, row, exists, topic_limit);
+    if (row.contains("unfinished_copy"))
+      plan_.warnings.push_back(fmt::format(
+          "topic '{}' is incomplete: it was still being copied from Kafka during the backup",
+          text_at(row, "name")));
     if (const auto other = super_streams_.find(identity);
         other != super_streams_.end() && other->second != text_at(row, "id") && !selection_.topic)
       plan_.warnings.push_back(

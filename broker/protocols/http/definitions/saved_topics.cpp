@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/catalog/topics/migration_marks.h"
 #include "broker/catalog/topics/topic_directory.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/catalog_change.h"
@@ -96,6 +97,7 @@ json::object saved_topic_json(const catalog::Topic& topic, bool with_id) {
     row["id"] = catalog::topic_id_text(topic.id());
     // A restore that is resumed recognizes the topics that it has created by this.
     row["first_queue_id"] = topic.first_stream().id.value;
+    if (catalog::is_being_copied(topic.definition())) row["unfinished_copy"] = true;
   }
   if (!topic.is_super_stream()) return row;
   json::array& partitions = row["partitions"].emplace_array();

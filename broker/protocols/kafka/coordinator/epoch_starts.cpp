@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "broker/base/native_format.h"
+#include "broker/catalog/failed_groups.h"
 #include "broker/catalog/placement.h"
 #include "broker/catalog/topics/leader_epochs.h"
+#include "broker/protocols/kafka/monitoring/enabled_nodes.h"
 #include "broker/runtime/log.h"
 
 namespace warren::kafka {
@@ -93,13 +95,14 @@ void EpochStarter::truncate_groups() {
   unanswered_ = catalog::bootstrap_group_count(catalog);
   for (std::uint32_t host = 1; host <= unanswered_; ++host)
     channel_.send_to(GroupId(host), {.action = truncate},
-                     [this](GroupOutcome outcome) { on_truncated(outcome); });
+                     [this, host](GroupOutcome outcome) { on_truncated(GroupId(host), outcome); });
 }
 
-// Each Raft group that has offsets of these streams has just answered their restore. That must not
-// depend on the others, which may have failed.
-void EpochStarter::on_truncated(GroupOutcome outcome) {
-  if (outcome.error != ErrorCode::none && !is_restore()) {
+// A Raft group that does not answer may have members, unless it has failed or Kafka is not in use.
+void EpochStarter::on_truncated(GroupId host, GroupOutcome outcome) {
+  const catalog::Snapshot& catalog = channel_.catalog();
+  if (outcome.error != ErrorCode::none && is_enabled_on_any_node(catalog) &&
+      !catalog::has_failure_mark(catalog.parameters(), host)) {
     result_ = fail(ReplyCode::internal_error, "a Raft group with consumer groups does not answer");
     command_.streams.clear();
   }

@@ -36,7 +36,7 @@ class EpochStarter {
   void search(const TruncatedStream& stream, Ordinal low, Ordinal high, Ordinal probe);
   void on_found(const TruncatedStream& stream, const Result<Ordinal>& start);
   void truncate_groups();
-  void on_truncated(GroupOutcome outcome);
+  void on_truncated(GroupId host, GroupOutcome outcome);
   void commit();
   void finish();
 

@@ -67,8 +67,8 @@ class Group {
   ErrorCode delete_offsets(const group_action::DeleteOffsets& deletion, const Change& change);
   ErrorCode check_deletion(const Change& change) const;
   ErrorCode restore(group_action::Restore restore, CatalogIndex catalog_index, Change& change);
-  // Returns true if the whole group is to be removed.
   Applied truncate(const group_action::Truncate& truncate, Change& change);
+  // Returns true if the whole group is to be removed.
   bool sweep(const group_action::Sweep& sweep, Stamp now);
   OffsetTable::Filter expired_at(Stamp now) const;
   bool is_abandoned(Stamp now) const;

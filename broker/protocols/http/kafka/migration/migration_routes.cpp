@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/topics/leader_epochs.h"
 #include "broker/catalog/topics/migration_marks.h"
 #include "broker/catalog/topics/topic_description.h"
 #include "broker/catalog/topics/topic_directory.h"
@@ -126,13 +127,16 @@ awaitable<Response> define_copied_topic(Context& context, Request request) {
   if (wanted.source.empty() || wanted.source.size() > max_migration_source_bytes)
     co_return bad_request(fmt::format("source needs 1 to {} bytes", max_migration_source_bytes));
   const auto catalog = context.catalog();
+  if (catalog::is_being_restored(*catalog, wanted.vhost, wanted.name))
+    co_return bad_request("it is being restored. Finish or abandon that restore");
   const auto topic = catalog::find_topic(*catalog, wanted.vhost, wanted.name);
   const std::uint64_t now_ms = runtime::wall_ms_now();
   json::object out{{"partitions", topic ? topic->partition_count() : 0}};
   if (topic && is_copy_of(*topic, wanted.source)) {
     if (!catalog::migration_mark(topic->definition(), catalog::migration_diverged_mark).empty())
       co_return bad_request(
-          "it has records that Kafka has lost. To copy it again, delete it there");
+          "it has records that Kafka has lost. If clients use it, omit it with --topics. To copy "
+          "it again, delete it there");
     const auto began = catalog::migration_mark(topic->definition(), catalog::migration_began_mark);
     const auto began_ms =
         static_cast<std::uint64_t>(json_util::integer_of(json_util::parsed(began)));
@@ -144,7 +148,8 @@ awaitable<Response> define_copied_topic(Context& context, Request request) {
     if (!ends) co_return ends.error();
     if (std::ranges::max(*ends) > 0)
       co_return bad_request(
-          "it has other records, or those of an earlier topic of that name. Delete it there, or "
+          "it has other records, or those of an earlier topic of that name. If clients use it, "
+          "omit it with --topics. Otherwise delete it there, or "
           "use another vhost");
   }
   auto plan = plan_topic_import(*catalog, context.settings, wanted, now_ms);

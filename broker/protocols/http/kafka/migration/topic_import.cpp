@@ -64,6 +64,7 @@ class TopicImporter {
       result_.notes.emplace_back("it exists without records, and gets Kafka's settings");
       add_marks(change);
       change.set.push_back(catalog::factor_setting(choose_factor()));
+      change.erased.push_back(catalog::assignment_setting({}).name);
     }
     if (wanted_.has_diverged) change.set.push_back({catalog::migration_diverged_mark, "true"});
     catalog::TopicDefinition altered = definition;

@@ -304,6 +304,12 @@ auto TopicPlanner::factor_change(const catalog::Topic& topic,
     if (!replicas)
       return refused_change(ErrorCode::no_reassignment_in_progress, "no reassignment is running");
     if (index >= 0 && std::cmp_less(index, topic.partition_count())) named.insert(index);
+    const std::set brokers(replicas->begin(), replicas->end());
+    if (brokers.size() != replicas->size() || std::ranges::any_of(brokers, [this](std::int32_t id) {
+          return catalog_.node(NodeId(static_cast<std::uint32_t>(id))) == nullptr;
+        }))
+      return invalid_assignment(
+          "each partition needs different brokers from the cluster's metadata");
     sizes.insert(replicas->size());
   }
   const auto factor = static_cast<std::uint32_t>(sizes.size() == 1 ? *sizes.begin() : 0);
@@ -316,11 +322,14 @@ auto TopicPlanner::factor_change(const catalog::Topic& topic,
                     replication_factor_));
   if (!catalog_.allows(catalog::later_settings_level))
     return invalid_assignment("changing a replication factor needs a finalized upgrade");
-  return catalog::AlterTopic{vhost_,
-                             topic.name(),
-                             topic.id(),
-                             {catalog::factor_setting(factor)},
-                             {catalog::assignment_setting({}).name}};
+  catalog::ReplicaAssignment assignment(topic.partition_count());
+  for (const auto& [index, replicas] : wanted.partitions)
+    assignment[static_cast<std::size_t>(index)] = *replicas;
+  return catalog::AlterTopic{
+      vhost_,
+      topic.name(),
+      topic.id(),
+      {catalog::factor_setting(factor), catalog::assignment_setting(assignment)}};
 }
 
 auto TopicPlanner::check_settings(std::span<const catalog::TopicSetting> settings) const
