@@ -24,6 +24,6 @@ std::optional<std::uint64_t> compacted_topic_limit(const QueueInfo& info,
 inline constexpr std::string_view compacted_limit_reason =
     "the compacted partition has reached the max-length-bytes of its operator policy; wait for the "
     "cleaner, raise the limit, or delete keys with batches of only tombstones, which count until "
-    "delete.retention.ms has passed and are accepted up to twice the limit plus 16 MiB";
+    "delete.retention.ms has passed";
 
 }  // namespace warren::catalog

@@ -265,8 +265,10 @@ def test_a_restart_and_a_restore_keep_the_producers(single, name, tmp_path):
     single.ctl(1, "restore", "--vhost", "/", "--queue", name, "--to-queue", "copy", str(tmp_path))
     single.restart()
     with KafkaPeer(single.kafka_address(1)) as client:
-        for topic in (name, "copy"):
-            assert outcomes(client, topic, pair(0), pair(6), pair(4)) == [0, "error 45", 4]
+        # Until the producer has written again, a gap may be due to the restore.
+        for topic, early in ((name, "error 45"), ("copy", "error 19")):
+            assert outcomes(client, topic, pair(0), pair(6), pair(4), pair(8)) == [
+                0, early, 4, "error 45"]
 
 
 @pytest.mark.timing

@@ -67,7 +67,7 @@ TEST_F(Router, ListsQueuesOfAVhostOrOne) {
   hello.messages_unacknowledged = 1;
   hello.arguments = {{"x-max-length", "long", "10"}, {"x-queue-type", "longstr", "quorum"}};
   inspector.queue_rows = {hello, {.vhost = "other", .name = "q"}};
-  inspector.vhost_rows.push_back({.name = "other"});
+  context.apply(catalog::PutVhost{"other"});
   EXPECT_EQ(text("/api/queues/%2F?columns=name,messages,arguments"),
             R"([{"name":"hello","messages":3,)"
             R"("arguments":{"x-max-length":10,"x-queue-type":"quorum"}}])");
