@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "broker/catalog/policy/queue_settings.h"
+#include "broker/catalog/snapshot.h"
 
 namespace warren::queue_group {
 
