@@ -73,9 +73,10 @@ def test_topics_are_described_in_pages_with_their_assignments(tool, name):
 def test_the_tools_for_replicas_and_acls_get_clear_answers(run, tool, topic, tmp_path):
     reassign, file = "reassign.ReassignPartitionsCommand", tmp_path / "plan.json"
     assert "No partition reassignments" in tool(reassign, "--list")
-    file.write_text(json.dumps({"partitions": [{"topic": topic, "partition": 0, "replicas": [1]}]}))
-    assert "places replicas itself" in run(reassign,
-                                           f"--execute --reassignment-json-file {file}")[1]
+    for broker, answer in ((1, "Successfully started"), (2, "places replicas itself")):
+        file.write_text(json.dumps(
+            {"partitions": [{"topic": topic, "partition": 0, "replicas": [broker]}]}))
+        assert answer in run(reassign, f"--execute --reassignment-json-file {file}")[1]
     assert "already elected" in tool("LeaderElectionCommand",
                                      f"--election-type preferred --topic {topic} --partition 0")
     assert "set_permissions" in run("AclCommand",
