@@ -31,7 +31,7 @@ struct ScramKeys {
   std::string salt, stored_key{}, server_key{};
 };
 
-// What a client sends, and what it then expects from the server.
+// A SCRAM client's proof, and the server signature that it expects in reply.
 struct ScramAnswer {
   static std::optional<ScramAnswer> derive(ScramHash hash, std::string_view password,
                                            std::string_view salt, int iterations,

@@ -15,7 +15,7 @@ namespace warren::queue_group {
 
 namespace {
 
-// What a full compacted topic still accepts may take it to twice its limit, and this much further.
+// Large tombstones and partly resent batches are accepted up to twice the limit plus this reserve.
 // Ordinary tombstones always pass, because a topic may be far above a limit that is new.
 constexpr std::uint64_t compacted_reserve_bytes = 16u << 20, ordinary_tombstone_bytes = 4096;
 
