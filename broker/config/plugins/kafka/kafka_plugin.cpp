@@ -37,8 +37,15 @@ std::vector<Setting> kafka_rows() {
        "How long a group may go without staying stable for 30 seconds before it is reported. 0 "
        "disables the report",
        0, 24 * hour_ms},
+      {"kafka.diagnose.open_transaction_ms", Unit::milliseconds, &S::kafka_reported_transaction,
+       "How long a transaction may hold readers back before it is reported. 0 disables the report",
+       0, 24 * hour_ms},
 
       // Producers.
+      {"kafka.transaction_max_timeout", Unit::milliseconds, &S::kafka_transaction_max_timeout,
+       "The longest transaction.timeout.ms that a producer may ask for", 1, hour_ms * 24 * 24},
+      {"kafka.transactional_id_retention", Unit::milliseconds, &S::kafka_transactional_id_retention,
+       "How long an unused transactional id is kept", 1000, hour_ms * 24 * 3650},
 
       // Consumers.
 
@@ -58,6 +65,12 @@ std::vector<Setting> kafka_rows() {
        "The shortest session timeout that a group's member may ask for", 1, 24 * hour_ms},
       {"kafka.group_max_session_timeout", Unit::milliseconds, &S::kafka_group_max_session_timeout,
        "The longest session timeout that a group's member may ask for", 1, 24 * hour_ms},
+      {"kafka.consumer_session_timeout", Unit::milliseconds, &S::kafka_consumer_session_timeout,
+       "The time without heartbeats after which a member with group.protocol=consumer is removed",
+       100, 24 * hour_ms},
+      {"kafka.consumer_heartbeat_interval", Unit::milliseconds,
+       &S::kafka_consumer_heartbeat_interval,
+       "The time between the heartbeats of a member with group.protocol=consumer", 10, hour_ms},
       {"kafka.offsets_retention", Unit::milliseconds, &S::kafka_offsets_retention,
        "How long a group without members keeps its offsets. A change reaches a group at its next "
        "join or commit",

@@ -24,8 +24,11 @@ struct KafkaSettings {
 
   // The diagnosis.
   Milliseconds kafka_reported_rebalancing{300'000};
+  Milliseconds kafka_reported_transaction{300'000};
 
   // Producers.
+  Milliseconds kafka_transaction_max_timeout{900'000};
+  Milliseconds kafka_transactional_id_retention{7 * 24 * 3'600'000};
 
   // Consumers.
 
@@ -38,6 +41,8 @@ struct KafkaSettings {
   Milliseconds kafka_group_initial_delay{3'000};
   Milliseconds kafka_group_min_session_timeout{6'000};
   Milliseconds kafka_group_max_session_timeout{1'800'000};
+  Milliseconds kafka_consumer_session_timeout{45'000};
+  Milliseconds kafka_consumer_heartbeat_interval{5'000};
   Milliseconds kafka_offsets_retention{7 * 24 * 3'600'000};
 };
 
