@@ -10,7 +10,8 @@
 //   Pieces                          records; only in responses
 //   std::vector<T>                  an array
 //   std::optional<T>                a nullable string, bytes or array
-//   a struct with fields()          in a flexible version, its tagged fields follow
+//   a struct with fields()          in a flexible version, its tagged_fields() follow, if it has
+//   any
 #pragma once
 
 #include <cstddef>
@@ -36,7 +37,7 @@ class Writer {
 
   // The first code other than `none` that was written.
   ErrorCode first_error() const { return first_error_; }
-  // No message has a tagged field that is needed, so the list is always empty.
+  // Writes an empty list.
   void write_tagged_fields();
 
   // The interface for a message's fields(). The bounds of versions are inclusive.
@@ -51,6 +52,13 @@ class Writer {
   void between(Version first, Version last, const auto&... values) {
     if (first <= version_ && version_ <= last) (write(values), ...);
   }
+  // The interface for a struct's tagged_fields(), which calls it once. The tags count from 0.
+  void tagged(const auto&... values) {
+    if (!is_flexible_) return;
+    varint(sizeof...(values));
+    [[maybe_unused]] std::uint64_t tag = 0;
+    (write_tagged(tag++, values), ...);
+  }
 
  private:
   template <typename T>
@@ -59,8 +67,18 @@ class Writer {
       integer(static_cast<std::uint64_t>(value), sizeof(T));
     } else {
       T::fields(value, *this);
-      write_tagged_fields();
+      if constexpr (requires { T::tagged_fields(value, *this); })
+        T::tagged_fields(value, *this);
+      else
+        write_tagged_fields();
     }
+  }
+  void write_tagged(std::uint64_t tag, const auto& value) {
+    Pieces field;
+    Writer(field, version_, true).write(value);
+    varint(tag);
+    varint(field.size());
+    out_.append(field);
   }
   template <typename T>
   void write(const std::vector<T>& values) {

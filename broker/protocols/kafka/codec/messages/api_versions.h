@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/protocols/kafka/codec/api.h"
@@ -17,14 +18,29 @@ struct ApiVersionsResponse {
 
     static void fields(auto& self, auto& io) { io(self.key, self.min, self.max); }
   };
+  struct Feature {
+    std::string_view name;
+    std::int16_t level = 0;
+
+    // It is both the lowest and the highest level.
+    static void fields(auto& self, auto& io) { io(self.name, self.level, self.level); }
+  };
 
   ErrorCode error = ErrorCode::none;
   std::vector<Range> apis;
   std::int32_t throttle_time_ms = 0;
+  std::vector<Feature> features{};  // each is both supported and finalized
+  std::int64_t features_epoch = 0;  // clients follow the node with the highest one
 
   static void fields(auto& self, auto& io) {
     io(self.error, self.apis);
     io.since(1, self.throttle_time_ms);
+  }
+  static void tagged_fields(const auto& self, auto& io) {
+    if (self.features.empty())
+      io.tagged();
+    else
+      io.tagged(self.features, self.features_epoch, self.features);
   }
 };
 

@@ -1,5 +1,5 @@
 // Produce, which appends one record batch to each of some partitions, and InitProducerId, which
-// names an idempotent producer. Plain values.
+// names an idempotent or transactional producer. Plain values.
 #pragma once
 
 #include <cstdint>
@@ -56,7 +56,7 @@ struct ProduceRequest {
   static constexpr Api api{.key = produce_key,
                            .name = "Produce",
                            .min = 3,
-                           .max = 11,
+                           .max = 12,
                            .flexible = 9,
                            .advertised_min = 0};
   using Response = ProduceResponse;
