@@ -12,6 +12,14 @@
 
 namespace warren::queue_group {
 
+// What a reader sees of Kafka's transactions. The stable offset is where the oldest open one
+// begins, or else the stream's end. The numbers are sent between nodes.
+enum class Isolation : std::uint8_t {
+  committed = 0,  // it stops at the stable offset, and aborted rows and markers are gaps
+  committed_with_markers = 1,  // the same, but markers are omitted only within very long gaps
+  uncommitted = 2,             // every row
+};
+
 struct LogRead {
   QueueId stream;
   // The page begins with the row that contains this offset, or else with the next row.
@@ -20,7 +28,7 @@ struct LogRead {
   std::uint32_t max_bytes = 256u << 10;
   std::uint32_t max_records = UINT32_MAX;
   // The read completes only when it has a row. `from` may lie beyond the end. A read that does not
-  // wait returns no rows only if no write at or after `from` was confirmed before it began.
+  // wait returns no rows only if its isolation admitted none at or after `from` when it began.
   bool waits = true;
   // An operator's pause holds the read back. One that does not wait gets no rows.
   bool obeys_pause = true;
@@ -28,8 +36,9 @@ struct LogRead {
   // has replaced them. See queue::StreamTail.
   std::optional<Ordinal> follows_from{};
   // The page begins at the first row from `from` on whose timestamp is not below this.
-  // REQUIRES: the read does not wait.
+  // Markers and aborted rows never match. REQUIRES: the read does not wait.
   std::optional<std::uint64_t> from_time_ms{};
+  Isolation isolation = Isolation::committed;
 };
 
 // Counts the rows of a page against the limits of its request.
@@ -64,13 +73,18 @@ struct LogPage {
   Ordinal first;               // records below it are deleted, even if an item still has them
   Ordinal end;                 // the next offset, as far as the replica that was read knows
   GroupId group{};             // has the entries that the rows and parts name
+  std::uint64_t unstable = 0;  // the number of offsets from the stable one to `end`
+
+  Ordinal stable() const { return Ordinal(end.value - unstable); }
 };
 
 struct LogBounds {
   Ordinal first;     // see queue::first_offset()
-  Ordinal last_row;  // the offset at which the newest row begins; `end` if the stream is empty
+  Ordinal last_row;  // where the last row of a committed read begins; stable() if there is none
   Ordinal end;       // the next offset
+  std::uint64_t unstable = 0;  // as in LogPage
 
+  Ordinal stable() const { return Ordinal(end.value - unstable); }
   bool empty() const { return first == end; }
   bool operator==(const LogBounds&) const = default;
 };

@@ -20,6 +20,7 @@
 namespace warren::service {
 
 using queue_group::Backlog;
+using queue_group::Isolation;
 using queue_group::LogBounds;
 using queue_group::LogExtent;
 using queue_group::LogExtents;
@@ -35,7 +36,7 @@ class Log {
  public:
   virtual ~Log() = default;
 
-  // Returns only committed rows, from any replica. A read that waits has no time limit, and lasts
+  // Returns only replicated rows, from any replica. A read that waits has no time limit, and lasts
   // through failovers. The items keep whole log entries in memory, so ask only when the client has
   // room, and charge those that wait for it to the MemoryBudget.
   virtual LogReadId read(const LogRead& request, Done<LogPage> done) = 0;
@@ -50,7 +51,7 @@ class Log {
 
   // The leader answers these, so they reflect every write that was confirmed before the call.
   virtual void bounds(QueueId stream, Done<LogBounds> done) = 0;
-  // The offset of the first row with that time or a later one, or the end if there is none.
+  // The offset of the first committed row with that time or a later one, or else the stable offset.
   virtual void find_time(QueueId stream, std::uint64_t timestamp_ms, Done<Ordinal> done) = 0;
   virtual void replicas(QueueId stream, Done<LogReplicas> done) = 0;
 
