@@ -23,7 +23,7 @@ from kafka_peer import (
     record_batch,
 )
 
-NEVER = 999  # none of the versions here is flexible
+NEVER = 999  # for a request whose flexible versions are not described
 TIMEOUT_MS = int(timing.HANG_S * 1000)
 THROTTLE, ERROR = ("throttle", INT32), ("error", INT16)
 
@@ -53,9 +53,11 @@ DESCRIBE_CONFIGS = Api(32, NEVER, [
         "settings", [("name", STRING), ("value", STRING), ("read_only", BOOL), ("source", INT8),
                      ("sensitive", BOOL),
                      ("synonyms", [("name", STRING), ("value", STRING), ("source", INT8)])])])])
-PRODUCE = Api(0, NEVER, [("transaction", STRING, "0+", None), ("acks", INT16, "0+", -1),
-                         ("timeout", INT32, "0+", TIMEOUT_MS), by_topic(("records", BYTES))],
-              [by_topic(ERROR, ("offset", INT64), ("time", INT64)), THROTTLE])
+PRODUCE = Api(0, 9, [("transaction", STRING, "0+", None), ("acks", INT16, "0+", -1),
+                     ("timeout", INT32, "0+", TIMEOUT_MS), by_topic(("records", BYTES))],
+              [by_topic(ERROR, ("offset", INT64), ("time", INT64), ("start", INT64, "5+"),
+                        ("record_errors", [("index", INT32), ("message", STRING)], "8+"),
+                        ("message", STRING, "8+")), THROTTLE])
 FETCH = Api(1, NEVER, [
     ("replica", INT32, "0+", -1), ("wait_ms", INT32, "0+", TIMEOUT_MS // 2),
     ("min_bytes", INT32, "0+", 1), ("max_bytes", INT32, "0+", 1 << 20), ("isolation", INT8),

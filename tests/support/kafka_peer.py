@@ -50,6 +50,13 @@ class Api:
     response: Fields
 
 
+@dataclasses.dataclass(frozen=True)
+class Single:
+    """The type of a struct outside an array."""
+    fields: Fields
+    nullable: bool = False
+
+
 def varint(number: int) -> bytes:
     out = bytearray()
     while number >= 0x80:
@@ -107,6 +114,9 @@ class Codec:
         return struct.pack(">h" if kind == STRING else ">i", length)
 
     def encode(self, kind: Any, value: Any) -> bytes:
+        if isinstance(kind, Single):
+            return (b"\xff" if value is None
+                    else b"\1" * kind.nullable + self.encode_struct(kind.fields, value))
         if isinstance(kind, str) and kind not in (STRING, BYTES):
             return struct.pack(">" + kind, value)
         if value is None:
@@ -129,6 +139,9 @@ class Codec:
         return b"".join(out) + b"\0" * self.flexible
 
     def decode(self, kind: Any, cursor: Cursor) -> Any:
+        if isinstance(kind, Single):
+            is_null = kind.nullable and cursor.unpack(INT8)[0] < 0
+            return None if is_null else self.decode_struct(kind.fields, cursor)
         if isinstance(kind, str) and kind not in (STRING, BYTES):
             return cursor.unpack(kind)[0]
         length = (cursor.varint() - 1 if self.flexible
