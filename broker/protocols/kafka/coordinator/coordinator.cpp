@@ -6,6 +6,7 @@
 
 #include "broker/catalog/account_ids.h"
 #include "broker/protocols/kafka/groups/field_codec.h"
+#include "broker/protocols/kafka/groups/group_part_id.h"
 #include "broker/protocols/kafka/groups/group_watch.h"
 
 namespace warren::kafka {
@@ -129,6 +130,43 @@ void Coordinator::fetch_offsets(const GroupKey& key,
     if (error != ErrorCode::none) return done(std::unexpected(error));
     list(host_of(channel_.catalog(), query.from.key), query, GroupChannel::time_limit, done);
   });
+}
+
+// The check comes first. A marker between the two queries could otherwise make an old offset look
+// stable.
+void Coordinator::fetch_checked_offsets(const FetchCheckQuery& query,
+                                        std::optional<std::vector<AssignedTopic>> wanted,
+                                        OnFetched done) {
+  if ((!query.requires_stable && query.member_id.empty() && query.member_epoch < 0) ||
+      !channel_.catalog().allows(group_extensions_level))
+    return fetch_offsets(query.key, std::move(wanted),
+                         [done = std::move(done)](Listed listed) { done(std::move(listed), {}); });
+  const GroupId host = host_of(channel_.catalog(), query.key);
+  ListQuery offsets{ListQuery::Scope::one_group, {query.key}, {.offsets = true}, std::move(wanted)};
+  auto on_checked = [this, host, offsets = std::move(offsets),
+                     done = std::move(done)](const std::optional<Bytes>& bytes) {
+    auto check = bytes ? decode_fields<FetchCheck>(bytes->view()) : std::nullopt;
+    const ErrorCode error = check ? check->error : ErrorCode::coordinator_not_available;
+    if (error != ErrorCode::none) return done(std::unexpected(error), {});
+    list(host, offsets, GroupChannel::time_limit,
+         [done, unstable = std::move(check->unstable)](Listed listed) {
+           done(std::move(listed), unstable);
+         });
+  };
+  after_barrier(
+      query.key, [this, host, query, on_checked = std::move(on_checked)](ErrorCode error) {
+        if (error != ErrorCode::none) return on_checked(std::nullopt);
+        channel_.ask(host, encode_fields(GroupQuery(query)), GroupChannel::time_limit, on_checked);
+      });
+}
+
+void Coordinator::open_transactions(GroupId host, OpenTransactionsQuery query,
+                                    OnOpenTransactions done) {
+  channel_.ask(host, encode_fields(GroupQuery(query)), GroupChannel::time_limit,
+               [done = std::move(done)](const std::optional<Bytes>& bytes) {
+                 done(bytes ? decode_fields<std::vector<OpenGroupTransaction>>(bytes->view())
+                            : std::nullopt);
+               });
 }
 
 void Coordinator::describe(const GroupKey& key, GroupDetail detail, OnListed done) {

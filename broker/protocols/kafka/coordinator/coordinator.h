@@ -24,6 +24,8 @@ class Coordinator {
   // Deleted vhosts and the offsets of deleted streams are left out.
   using Listed = std::expected<std::vector<GroupDescription>, ErrorCode>;
   using OnListed = std::function<void(Listed)>;
+  using OnFetched = std::function<void(Listed, const std::vector<AssignedTopic>& unstable)>;
+  using OnOpenTransactions = std::function<void(std::optional<std::vector<OpenGroupTransaction>>)>;
 
   explicit Coordinator(const CoordinatorPorts& ports) : channel_(ports) {}
 
@@ -42,6 +44,11 @@ class Coordinator {
   // Reflects every commit that any node has answered. The result has the group if it exists.
   void fetch_offsets(const GroupKey& key, std::optional<std::vector<AssignedTopic>> wanted,
                      OnListed done);
+  // The same after a check. The offsets of the unstable partitions must not be used.
+  void fetch_checked_offsets(const FetchCheckQuery& query,
+                             std::optional<std::vector<AssignedTopic>> wanted, OnFetched done);
+  // `done` gets nothing if no leader answers. REQUIRES: group_extensions_level.
+  void open_transactions(GroupId host, OpenTransactionsQuery query, OnOpenTransactions done);
   void describe(const GroupKey& key, GroupDetail detail, OnListed done);
   // Reads all pages, each within `limit`.
   void list(GroupId host, ListQuery query, Milliseconds limit, OnListed done);

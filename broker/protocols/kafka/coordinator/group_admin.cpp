@@ -44,8 +44,9 @@ std::unexpected<Error> admin_failure(ErrorCode error, std::string_view name) {
   const auto refuse = [name](std::string_view why) {
     return fail(ReplyCode::precondition_failed, fmt::format("group '{}' {}", name, why));
   };
-  if (error == ErrorCode::non_empty_group || error == ErrorCode::unknown_member_id)
-    return refuse("has members: stop its consumers first");
+  if (error == ErrorCode::non_empty_group)
+    return refuse("has members or an open transaction: stop its consumers first");
+  if (error == ErrorCode::unknown_member_id) return refuse("has members: stop its consumers first");
   if (error == ErrorCode::invalid_commit_offset_size || error == ErrorCode::message_too_large)
     return refuse("has no room for these offsets: delete unused groups, or set fewer at once");
   if (error == ErrorCode::invalid_request)

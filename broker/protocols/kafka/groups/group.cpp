@@ -49,14 +49,28 @@ struct Group::Applier {
   Applied operator()(const group_action::Truncate& truncate) const {
     return group.truncate(truncate, change);
   }
+  Applied operator()(const group_action::OpenTransaction& opening) const {
+    return {{group.pending_.open(opening, change)}};
+  }
+  Applied operator()(group_action::CommitInTransaction& commit) const {
+    return group.commit_in_transaction(std::move(commit), catalog_index, change);
+  }
+  Applied operator()(const group_action::EndTransaction& marker) const {
+    group.end_transaction(marker, change);
+    return {};
+  }
 
   Group& group;
   CatalogIndex catalog_index;
   Change& change;
 };
 
-Group::Group(std::uint64_t number, GroupRecord record, OffsetBlocks& changed)
-    : number_(number), record_(std::move(record)), offsets_(number, changed) {
+Group::Group(std::uint64_t number, GroupRecord record, OffsetBlocks& changed_blocks,
+             GroupProducers& changed_producers)
+    : number_(number),
+      record_(std::move(record)),
+      offsets_(number, changed_blocks),
+      pending_(number, changed_producers) {
   measure_record();
 }
 
@@ -98,6 +112,41 @@ Group::Applied Group::commit(group_action::Commit commit, CatalogIndex catalog_i
   return {{}, true};
 }
 
+Group::Applied Group::commit_in_transaction(group_action::CommitInTransaction action,
+                                            CatalogIndex catalog_index, Change& change) {
+  std::vector<TopicOffsets>& topics = action.commit.topics;
+  ErrorCode error = pending_.check_open(action.transaction);
+  if (error == ErrorCode::none) error = admit_in_transaction(action.commit);
+  if (error == ErrorCode::none) error = check_offsets(topics, catalog_index, change);
+  if (error == ErrorCode::none)
+    error = pending_.write(action.transaction.producer_id, std::move(topics), change);
+  if (error != ErrorCode::none || catalog_index <= record_.catalog_index) return {{error}};
+  record_.catalog_index = catalog_index;
+  return {{}, true};
+}
+
+// Older producers do not name a member. A rebalance does not refuse the commit, because the next
+// owner of a partition waits for its pending offset.
+ErrorCode Group::admit_in_transaction(const group_action::Commit& commit) const {
+  const bool names_member = !commit.member.id.empty() || commit.member.instance_id;
+  if (commit.generation < 0 && (!names_member || membership().state() == GroupState::empty))
+    return ErrorCode::none;
+  return membership().check(commit.member, commit.generation);
+}
+
+// Offsets take effect in the order of their writes, whatever the order of the markers is.
+void Group::end_transaction(const group_action::EndTransaction& marker, Change& change) {
+  for (auto& [topic, partitions] : pending_.end(marker, change))
+    for (auto& [partition, offset] : partitions) {
+      const StoredOffset* old = offsets_.find(topic, partition);
+      if (old != nullptr && old->write.number > offset.write.number) continue;
+      offsets_.put(topic,
+                   {partition, offset.stream, offset.offset, offset.leader_epoch,
+                    std::move(offset.metadata)},
+                   offset.write, change.now);
+    }
+}
+
 ErrorCode Group::check_offsets(const std::vector<TopicOffsets>& topics, CatalogIndex catalog_index,
                                const Change& change) const {
   std::size_t growth = 0;
@@ -105,6 +154,8 @@ ErrorCode Group::check_offsets(const std::vector<TopicOffsets>& topics, CatalogI
     for (const PartitionOffset& offset : topic.partitions) {
       const StoredOffset* old = offsets_.find(topic.topic, offset.partition);
       growth += OffsetTable::growth(old, offset);
+      const std::optional<Write> pending = pending_.last_write(topic.topic, offset.partition);
+      if (pending && !change.may_replace(*pending)) return write_conflict;
       if (old == nullptr) continue;
       if (!change.may_replace(old->write)) return write_conflict;
       // The sender may still know a deleted topic of that name.
@@ -121,6 +172,7 @@ ErrorCode Group::delete_offsets(const group_action::DeleteOffsets& deletion, con
     if (!subscriptions || subscriptions->contains(deletion.topic))
       return ErrorCode::group_subscribed_to_topic;
   }
+  if (pending_.has_topic(deletion.topic)) return ErrorCode::group_subscribed_to_topic;
   for (const std::int32_t partition : deletion.partitions)
     if (const StoredOffset* old = offsets_.find(deletion.topic, partition);
         old != nullptr && !change.may_replace(old->write))
@@ -131,7 +183,8 @@ ErrorCode Group::delete_offsets(const group_action::DeleteOffsets& deletion, con
 }
 
 ErrorCode Group::check_deletion(const Change& change) const {
-  if (membership().state() != GroupState::empty) return ErrorCode::non_empty_group;
+  if (membership().state() != GroupState::empty || pending_.has_open())
+    return ErrorCode::non_empty_group;
   for (const auto& [topic, partitions] : offsets_.topics())
     for (const auto& [partition, offset] : partitions)
       if (!change.may_replace(offset.write)) return write_conflict;
@@ -159,6 +212,7 @@ Group::Applied Group::truncate(const group_action::Truncate& truncate, Change& c
           end != truncate.ends.end() && old.offset > end->second)
         offsets_.put(topic, {partition, old.stream, end->second, -1, old.metadata}, old.write,
                      old.committed_at);
+  pending_.truncate(truncate);
   if (membership().members().empty()) return {};
   record_.membership.remove_all(change);
   return {{}, true};
@@ -169,8 +223,9 @@ bool Group::sweep(const group_action::Sweep& sweep, Stamp now) {
   const OffsetTable::Filter has_expired = expired_at(now);
   offsets_.erase_if([&](const std::string& topic, const StoredOffset& offset) {
     return std::ranges::binary_search(sweep.deleted_streams, offset.stream) ||
-           has_expired(topic, offset);
+           (has_expired(topic, offset) && !pending_.has_topic(topic));
   });
+  pending_.expire(now);
   return is_abandoned(now);
 }
 
@@ -180,12 +235,12 @@ std::optional<group_action::Sweep> Group::sweep_due(const catalog::Snapshot& cat
   if (!catalog::is_same_vhost(catalog, record_.key.vhost, record_.key.vhost_id))
     return group_action::Sweep{.is_vhost_deleted = true};
   group_action::Sweep sweep;
-  bool is_due = is_abandoned(now);
+  bool is_due = is_abandoned(now) || pending_.has_expired(now);
   const OffsetTable::Filter has_expired = expired_at(now);
   for (const auto& [topic, partitions] : offsets_.topics())
     for (const auto& [partition, offset] : partitions) {
       if (catalog.queue(offset.stream) == nullptr) sweep.deleted_streams.push_back(offset.stream);
-      is_due = is_due || has_expired(topic, offset);
+      is_due = is_due || (has_expired(topic, offset) && !pending_.has_topic(topic));
     }
   if (!is_due && sweep.deleted_streams.empty()) return std::nullopt;
   std::ranges::sort(sweep.deleted_streams);
@@ -212,7 +267,7 @@ OffsetTable::Filter Group::expired_at(Stamp now) const {
 
 bool Group::is_abandoned(Stamp now) const {
   return membership().state() == GroupState::empty && membership().pending().empty() &&
-         offsets_.topics().empty() &&
+         offsets_.topics().empty() && pending_.producers().empty() &&
          now >= membership().state_since().next(std::min(linger_ms, record_.retention_ms));
 }
 

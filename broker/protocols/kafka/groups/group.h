@@ -11,6 +11,7 @@
 #include "broker/protocols/kafka/groups/group_limits.h"
 #include "broker/protocols/kafka/groups/membership.h"
 #include "broker/protocols/kafka/groups/offset_table.h"
+#include "broker/protocols/kafka/groups/pending_offsets.h"
 
 namespace warren::kafka {
 
@@ -38,8 +39,9 @@ class Group {
     bool is_deleted = false;  // its table must erase it
   };
 
-  // `changed` must outlive the group.
-  Group(std::uint64_t number, GroupRecord record, OffsetBlocks& changed);
+  // Both sets must outlive the group.
+  Group(std::uint64_t number, GroupRecord record, OffsetBlocks& changed_blocks,
+        GroupProducers& changed_producers);
 
   // REQUIRES: the partitions in the command are not negative.
   Applied apply(GroupCommand command, Change& change);
@@ -51,17 +53,26 @@ class Group {
   const Membership& membership() const { return record_.membership; }
   const OffsetTable& offsets() const { return offsets_; }
   OffsetTable& offsets() { return offsets_; }
+  const PendingOffsets& pending_offsets() const { return pending_; }
+  PendingOffsets& pending_offsets() { return pending_; }
   // An estimate that is equal on all replicas.
-  std::size_t memory_bytes() const { return record_bytes_ + offsets_.memory_bytes(); }
+  std::size_t memory_bytes() const {
+    return record_bytes_ + offsets_.memory_bytes() + pending_.memory_bytes();
+  }
   // The part of it that is due to joins. That is all of it, unless offsets keep the group.
   std::size_t member_bytes() const {
-    return offsets_.topics().empty() ? record_bytes_ : membership_bytes_;
+    return offsets_.topics().empty() && pending_.producers().empty() ? record_bytes_
+                                                                     : membership_bytes_;
   }
 
  private:
   struct Applier;
 
   Applied commit(group_action::Commit commit, CatalogIndex catalog_index, Change& change);
+  Applied commit_in_transaction(group_action::CommitInTransaction action,
+                                CatalogIndex catalog_index, Change& change);
+  ErrorCode admit_in_transaction(const group_action::Commit& commit) const;
+  void end_transaction(const group_action::EndTransaction& marker, Change& change);
   ErrorCode check_offsets(const std::vector<TopicOffsets>& topics, CatalogIndex catalog_index,
                           const Change& change) const;
   ErrorCode delete_offsets(const group_action::DeleteOffsets& deletion, const Change& change);
@@ -77,6 +88,7 @@ class Group {
   const std::uint64_t number_;
   GroupRecord record_;
   OffsetTable offsets_;
+  PendingOffsets pending_;
   std::size_t membership_bytes_ = 0, record_bytes_ = 0;  // the second includes the first
 };
 

@@ -1,6 +1,8 @@
 #include "broker/protocols/kafka/groups/group_answers.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <tuple>
 #include <utility>
 
 namespace warren::kafka {
@@ -149,6 +151,36 @@ MemberAnswer answer_member(const Group* group, const MemberQuery& query) {
   if (query.generation != membership.generation()) return {ErrorCode::illegal_generation};
   return {membership.state() == GroupState::preparing_rebalance ? ErrorCode::rebalance_in_progress
                                                                 : ErrorCode::none};
+}
+
+FetchCheck check_fetch(const Group* group, const FetchCheckQuery& query) {
+  FetchCheck check;
+  if (group == nullptr) return check;
+  if (query.requires_stable) check.unstable = group->pending_offsets().partitions();
+  return check;
+}
+
+std::vector<OpenGroupTransaction> list_open_transactions(const GroupTable& table,
+                                                         const OpenTransactionsQuery& query,
+                                                         Stamp now) {
+  const auto age_ms = [now](Stamp since) { return now.value - std::min(now, since).value; };
+  std::vector<std::tuple<Stamp, std::uint64_t, std::int64_t>> found;
+  for (const auto& [number, group] : table.by_number())
+    for (const auto& [id, producer] : group.pending_offsets().producers())
+      if (producer.is_open && age_ms(producer.since) >= query.min_age_ms)
+        found.emplace_back(producer.since, number, id);
+  std::ranges::sort(found);
+  found.resize(std::min(found.size(), OpenTransactionsQuery::most_listed));
+  std::vector<OpenGroupTransaction> listed;
+  for (const auto& [since, number, id] : found) {
+    const Group& group = table.by_number().at(number);
+    const PendingOffsets::Producer& producer = group.pending_offsets().producers().at(id);
+    listed.push_back({group.record().key,
+                      {id, producer.epoch, producer.number},
+                      producer.coordinator,
+                      age_ms(since)});
+  }
+  return listed;
 }
 
 GroupPage list_page(const GroupTable& table, const ListQuery& query, Stamp now,

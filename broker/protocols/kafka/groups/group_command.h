@@ -50,6 +50,15 @@ struct TopicOffsets {
   static void fields(auto& self, auto& io) { io(self.topic, self.partitions); }
 };
 
+struct GroupTransaction {
+  std::int64_t producer_id = 0;
+  std::int16_t epoch = 0;
+  std::uint64_t number = 0;  // from 1; it rises with each transaction of the producer id
+
+  bool operator==(const GroupTransaction&) const = default;
+  static void fields(auto& self, auto& io) { io(self.producer_id, self.epoch, self.number); }
+};
+
 namespace group_action {
 
 // Changes nothing. A query that follows its outcome reflects every earlier outcome of any node.
@@ -155,13 +164,43 @@ struct Truncate {
   static void fields(auto& self, auto& io) { io(self.ends); }
 };
 
+// The following actions need group_extensions_level.
+
+// Creates the group if necessary, and may be repeated. Errors: invalid_txn_state, the transaction
+// has ended; invalid_producer_epoch; invalid_commit_offset_size, there is no room.
+struct OpenTransaction {
+  GroupTransaction transaction;
+  GroupId coordinator{};  // the Raft group that decides it
+
+  static void fields(auto& self, auto& io) { io(self.transaction, self.coordinator); }
+};
+
+// Stores pending offsets. The number 0 stands for the transaction that is open in that epoch. A
+// commit without a member and a generation is accepted in any group. Its errors are those of
+// OpenTransaction and Commit.
+struct CommitInTransaction {
+  GroupTransaction transaction;
+  Commit commit;
+
+  static void fields(auto& self, auto& io) { io(self.transaction, self.commit); }
+};
+
+// The marker. It never fails, and may be repeated. Its epoch may be higher than the opening's.
+struct EndTransaction {
+  GroupTransaction transaction;
+  bool commits = false;
+
+  static void fields(auto& self, auto& io) { io(self.transaction, self.commits); }
+};
+
 }  // namespace group_action
 
 using GroupAction =
     std::variant<group_action::Barrier, group_action::Join, group_action::Sync, group_action::Leave,
                  group_action::Commit, group_action::DeleteOffsets, group_action::Delete,
                  group_action::Restore, group_action::TimeOut, group_action::Sweep,
-                 group_action::Truncate>;
+                 group_action::Truncate, group_action::OpenTransaction,
+                 group_action::CommitInTransaction, group_action::EndTransaction>;
 
 struct GroupCommand {
   GroupKey key;

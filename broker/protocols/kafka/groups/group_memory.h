@@ -17,6 +17,7 @@ class GroupMemory {
   void remove(const Group& group);
 
   std::size_t bytes() const { return bytes_; }
+  bool has_open_transactions() const { return groups_in_transactions_ > 0; }
   // REQUIRES: the group has been added.
   std::size_t room_for(const Group& group, const GroupAction& action) const;
 
@@ -26,7 +27,7 @@ class GroupMemory {
   };
 
   std::map<std::string, Usage> by_vhost_;
-  std::size_t bytes_ = 0;
+  std::size_t bytes_ = 0, groups_in_transactions_ = 0;
 };
 
 }  // namespace warren::kafka

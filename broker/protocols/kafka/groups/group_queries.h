@@ -2,6 +2,7 @@
 // their answers. They are not stored. Plain values.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -91,6 +92,47 @@ struct ListQuery {
   }
 };
 
-using GroupQuery = std::variant<MemberQuery, ListQuery>;
+// The following queries need group_extensions_level.
+
+struct OpenGroupTransaction {
+  GroupKey key;
+  GroupTransaction transaction;
+  GroupId coordinator;
+  std::uint64_t age_ms = 0;
+
+  static void fields(auto& self, auto& io) {
+    io(self.key, self.transaction, self.coordinator, self.age_ms);
+  }
+};
+
+// Its answer is a vector of OpenGroupTransaction: the host's oldest ones, the oldest first.
+struct OpenTransactionsQuery {
+  static constexpr std::size_t most_listed = 4096;
+
+  std::uint64_t min_age_ms = 0;
+
+  static void fields(auto& self, auto& io) { io(self.min_age_ms); }
+};
+
+struct FetchCheck {
+  ErrorCode error = ErrorCode::none;
+  std::vector<AssignedTopic> unstable{};  // the partitions with pending offsets, sorted
+
+  static void fields(auto& self, auto& io) { io(self.error, self.unstable); }
+};
+
+// Precedes the reading of offsets. Its answer is a FetchCheck.
+struct FetchCheckQuery {
+  GroupKey key;
+  bool requires_stable = false;
+  std::string member_id{};  // only the members of KIP-848 are checked
+  std::int32_t member_epoch = -1;
+
+  static void fields(auto& self, auto& io) {
+    io(self.key, self.requires_stable, self.member_id, self.member_epoch);
+  }
+};
+
+using GroupQuery = std::variant<MemberQuery, ListQuery, OpenTransactionsQuery, FetchCheckQuery>;
 
 }  // namespace warren::kafka

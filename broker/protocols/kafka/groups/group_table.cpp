@@ -2,9 +2,8 @@
 //
 //   w                                             the counter
 //   w | group u64                                 a GroupRecord
-//   x | group u64 | kind u8 | block u32 | topic   StoredOffsets by their partitions
-//
-// Committed offsets have the kind 0. The others are free for the pending offsets of transactions.
+//   x | group u64 | 0 u8 | block u32 | topic      StoredOffsets by their partitions
+//   x | group u64 | 1 u8 | producer id u64        a PendingOffsets::Producer
 #include "broker/protocols/kafka/groups/group_table.h"
 
 #include <algorithm>
@@ -21,7 +20,7 @@ namespace {
 
 constexpr char group_record_prefix = group_key_prefixes[0];
 constexpr char offset_block_prefix = group_key_prefixes[1];
-constexpr std::uint8_t committed_offsets_kind = 0;
+constexpr std::uint8_t committed_offsets_kind = 0, pending_offsets_kind = 1;
 
 bool is_storable(const PartitionOffset& offset) {
   return offset.partition >= 0 && offset.stream &&
@@ -34,6 +33,8 @@ bool is_well_formed(const GroupAction& action) {
   if (const auto* join = std::get_if<group_action::Join>(&action))
     return !join->member.id.empty() && join->protocols.size() <= group_limits::protocols;
   const auto* commit = std::get_if<group_action::Commit>(&action);
+  if (const auto* pending = std::get_if<group_action::CommitInTransaction>(&action))
+    commit = &pending->commit;
   if (commit == nullptr) return true;
   return !commit->topics.empty() && std::ranges::all_of(commit->topics, [](const auto& topic) {
     return !topic.partitions.empty() && std::ranges::all_of(topic.partitions, is_storable);
@@ -44,10 +45,14 @@ bool creates_group(const GroupAction& action) {
   if (const auto* join = std::get_if<group_action::Join>(&action)) return join->is_new;
   if (const auto* commit = std::get_if<group_action::Commit>(&action))
     return commit->generation < 0;
-  return std::holds_alternative<group_action::Restore>(action);
+  return std::holds_alternative<group_action::Restore>(action) ||
+         std::holds_alternative<group_action::OpenTransaction>(action) ||
+         std::holds_alternative<group_action::EndTransaction>(action);
 }
 
 ErrorCode error_without_group(const GroupAction& action) {
+  if (std::holds_alternative<group_action::CommitInTransaction>(action))
+    return ErrorCode::invalid_txn_state;
   const bool names_member = std::holds_alternative<group_action::Join>(action) ||
                             std::holds_alternative<group_action::Sync>(action) ||
                             std::holds_alternative<group_action::Leave>(action);
@@ -58,6 +63,18 @@ ErrorCode error_without_group(const GroupAction& action) {
 std::uint64_t writer_id(SessionId session, std::uint64_t connection) {
   const std::uint64_t node = routing::hash_mix(session.node.value, 0);
   return routing::hash_mix(connection, routing::hash_mix(session.incarnation.value, node));
+}
+
+// `key` has been read up to the group's number.
+bool restore_offsets(Group& group, ByteReader& key, std::string_view bytes) {
+  const std::uint8_t kind = key.u8();
+  if (kind == pending_offsets_kind) {
+    const auto producer_id = static_cast<std::int64_t>(key.u64_be());
+    return key.ok() && key.at_end() && group.pending_offsets().restore(producer_id, bytes);
+  }
+  const auto index = static_cast<std::int32_t>(key.u32_be());
+  return key.ok() && kind == committed_offsets_kind &&
+         group.offsets().restore({group.number(), std::string(key.rest()), index}, bytes);
 }
 
 }  // namespace
@@ -74,15 +91,17 @@ GroupOutcome GroupTable::apply(GroupCommand command, Term term,
   const bool is_new = found == by_key_.end();
   if (is_new && !creates_group(command.action)) return {error_without_group(command.action)};
   Group& group = is_new ? create(command, context.now) : *found->second;
+  const bool is_marker = std::holds_alternative<group_action::EndTransaction>(command.action);
   const auto [outcome, has_changed_record, is_deleted] =
       apply_to(group, std::move(command), context);
   if (has_changed_record || is_new || is_deleted) {
     changed_records_.insert(group.number());
     context.changes.insert(context.changes.end(), {group.number(), whole_group});
   }
-  if (is_deleted || (is_new && outcome.error != ErrorCode::none &&
-                     outcome.error != ErrorCode::member_id_required))
-    erase(group);
+  const bool is_stored = is_marker ? !group.pending_offsets().producers().empty()
+                                   : outcome.error == ErrorCode::none ||
+                                         outcome.error == ErrorCode::member_id_required;
+  if (is_deleted || (is_new && !is_stored)) erase(group);
   return outcome.error == write_conflict ? GroupOutcome{write_conflict, counter_} : outcome;
 }
 
@@ -91,10 +110,15 @@ GroupOutcome GroupTable::truncate(const group_action::Truncate& all,
   GroupOutcome outcome;
   for (auto& [number, group] : by_number_) {
     group_action::Truncate own;
-    for (const auto& [topic, partitions] : group.offsets().topics())
-      for (const auto& [partition, offset] : partitions)
-        if (const auto end = all.ends.find(offset.stream); end != all.ends.end())
-          own.ends.insert(*end);
+    const auto add_ends = [&](const OffsetTable::Topics& topics) {
+      for (const auto& [topic, partitions] : topics)
+        for (const auto& [partition, offset] : partitions)
+          if (const auto end = all.ends.find(offset.stream); end != all.ends.end())
+            own.ends.insert(*end);
+    };
+    add_ends(group.offsets().topics());
+    for (const auto& [id, producer] : group.pending_offsets().producers())
+      add_ends(producer.offsets);
     if (own.ends.empty() ||
         !apply_to(group, {.action = std::move(own)}, context).has_changed_record)
       continue;
@@ -127,7 +151,8 @@ const Group* GroupTable::find(const GroupKey& key) const {
 
 Group& GroupTable::insert(std::uint64_t number, GroupRecord&& record) {
   Group& group =
-      by_number_.try_emplace(number, number, std::move(record), changed_blocks_).first->second;
+      by_number_.try_emplace(number, number, std::move(record), changed_blocks_, changed_producers_)
+          .first->second;
   by_key_.emplace(group.record().key, &group);
   memory_.add(group);
   return group;
@@ -141,6 +166,8 @@ Group& GroupTable::create(const GroupCommand& command, Stamp now) {
 
 void GroupTable::erase(Group& group) {
   group.offsets().add_blocks(changed_blocks_);
+  for (const auto& [id, producer] : group.pending_offsets().producers())
+    changed_producers_.emplace(group.number(), id);
   memory_.remove(group);
   by_key_.erase(group.record().key);
   by_number_.erase(group.number());
@@ -169,12 +196,26 @@ StatePart GroupTable::block_part(const OffsetBlock& block) const {
   return {key.take(), group->second.offsets().encode(block)};
 }
 
+StatePart GroupTable::producer_part(std::uint64_t number, std::int64_t producer_id) const {
+  ByteWriter key(std::string(1, offset_block_prefix));
+  key.u64_be(number);
+  key.u8(pending_offsets_kind);
+  key.u64_be(static_cast<std::uint64_t>(producer_id));
+  const auto group = by_number_.find(number);
+  if (group == by_number_.end()) return {key.take(), std::nullopt};
+  const auto& producers = group->second.pending_offsets().producers();
+  if (!producers.contains(producer_id)) return {key.take(), std::nullopt};
+  return {key.take(), encode_fields(producers.at(producer_id))};
+}
+
 void GroupTable::snapshot(std::vector<StatePart>& parts) const {
   if (counter_ != 0) parts.push_back(counter_part());
   OffsetBlocks blocks;
   for (const auto& [number, group] : by_number_) {
     parts.push_back(record_part(number));
     group.offsets().add_blocks(blocks);
+    for (const auto& [id, producer] : group.pending_offsets().producers())
+      parts.push_back(producer_part(number, id));
   }
   for (const OffsetBlock& block : blocks)
     parts.push_back(block_part(block));
@@ -192,6 +233,8 @@ void GroupTable::take_changes(bool everything, std::vector<StatePart>& parts) {
     if (const auto group = by_number_.find(block.group); group != by_number_.end())
       group->second.offsets().on_saved(block);
   }
+  for (const auto& [number, producer_id] : std::exchange(changed_producers_, {}))
+    add(producer_part(number, producer_id));
   if (everything) snapshot(parts);
 }
 
@@ -213,12 +256,9 @@ bool GroupTable::restore(std::string_view key, std::string_view bytes) {
     insert(number, *std::move(record));
     return true;
   }
-  const bool is_committed = in.u8() == committed_offsets_kind;
-  const auto index = static_cast<std::int32_t>(in.u32_be());
-  if (!in.ok() || !is_committed || group == by_number_.end()) return false;
+  if (group == by_number_.end()) return false;
   memory_.remove(group->second);
-  const bool is_intact =
-      group->second.offsets().restore({number, std::string(in.rest()), index}, bytes);
+  const bool is_intact = restore_offsets(group->second, in, bytes);
   memory_.add(group->second);
   return is_intact;
 }

@@ -33,6 +33,7 @@ class GroupTable {
   const std::map<GroupKey, Group*>& by_key() const { return by_key_; }
   const Group* find(const GroupKey& key) const;
   std::size_t memory_bytes() const { return memory_.bytes(); }
+  bool has_open_transactions() const { return memory_.has_open_transactions(); }
 
   // See ReplicatedPart.
   void snapshot(std::vector<StatePart>& parts) const;
@@ -49,10 +50,12 @@ class GroupTable {
   StatePart counter_part() const;
   StatePart record_part(std::uint64_t number) const;
   StatePart block_part(const OffsetBlock& block) const;
+  StatePart producer_part(std::uint64_t number, std::int64_t producer_id) const;
 
   // Since the last snapshot.
   std::set<std::uint64_t> changed_records_;
   OffsetBlocks changed_blocks_;
+  GroupProducers changed_producers_;
   std::uint64_t saved_counter_ = 0;
 
   std::map<std::uint64_t, Group> by_number_;

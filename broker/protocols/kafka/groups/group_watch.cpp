@@ -128,6 +128,10 @@ bool GroupWatch::take_query(SessionId, const queue_group::PartQuery& query,
   if (!decoded) return false;
   if (const auto* list = std::get_if<ListQuery>(&*decoded))
     answer(Bytes(encode_fields(list_page(table_, *list, clock_.stamp(now), ports_.wall_offset()))));
+  else if (const auto* open = std::get_if<OpenTransactionsQuery>(&*decoded))
+    answer(Bytes(encode_fields(list_open_transactions(table_, *open, clock_.stamp(now)))));
+  else if (const auto* fetch = std::get_if<FetchCheckQuery>(&*decoded))
+    answer(Bytes(encode_fields(check_fetch(table_.find(fetch->key), *fetch))));
   else
     take_member_query(std::get<MemberQuery>(*std::move(decoded)), answer, now);
   return true;
