@@ -14,9 +14,10 @@ constexpr std::uint8_t sequence_flag = 8;
 constexpr std::uint8_t transactional_flag = 16;
 constexpr std::uint8_t control_flag = 32;
 constexpr std::uint8_t resuming_flag = 64;
+constexpr std::uint8_t marker_flag = 128;
 constexpr std::uint8_t flags_of_entries = compressed_flag | impersonate_flag | previous_id_flag;
-constexpr std::uint8_t all_header_flags =
-    flags_of_entries | sequence_flag | transactional_flag | control_flag | resuming_flag;
+constexpr std::uint8_t flags_of_markers =
+    sequence_flag | transactional_flag | control_flag | marker_flag;
 
 bool read_record_batch_fields(ByteReader& in, std::uint8_t flags, BatchHeader& header) {
   const std::uint64_t unpacked_bytes = in.varint();
@@ -43,7 +44,8 @@ std::string BatchHeader::encode() const {
   out.u8((is_compressed ? compressed_flag : 0) | (may_impersonate ? impersonate_flag : 0) |
          (previous_id || truncated_at != 0 ? previous_id_flag : 0) |
          (sequence ? sequence_flag : 0) | (is_transactional ? transactional_flag : 0) |
-         (is_control ? control_flag : 0) | (is_resuming ? resuming_flag : 0));
+         (is_control ? control_flag : 0) | (is_resuming ? resuming_flag : 0) |
+         (is_marker() ? marker_flag : 0));
   out.varint(records);
   out.varint(entries);
   out.varint(timestamp_ms);
@@ -58,6 +60,10 @@ std::string BatchHeader::encode() const {
     out.u64_be(sequence->producer_id);
     out.varint(sequence->epoch);
     out.varint(sequence->base_sequence);
+  }
+  if (is_marker()) {
+    out.varint(transaction_number);
+    out.boolean(commits);
   }
   return out.take();
 }
@@ -80,8 +86,13 @@ std::optional<BatchHeader> BatchHeader::decode(std::string_view native) {
   const bool has_valid_fields = header.format == NativeFormat::stream_entries
                                     ? flags <= flags_of_entries && entries > 0
                                     : read_record_batch_fields(in, flags, header);
-  if (!has_valid_fields || !in.ok() || !in.at_end() || flags > all_header_flags)
-    return std::nullopt;
+  if ((flags & marker_flag) != 0) {
+    header.transaction_number = in.varint();
+    header.commits = in.boolean();
+    if ((flags & flags_of_markers) != flags_of_markers || !header.is_marker() || records != 1)
+      return std::nullopt;
+  }
+  if (!has_valid_fields || !in.ok() || !in.at_end()) return std::nullopt;
   if (records == 0 || entries > records || records > UINT32_MAX) return std::nullopt;
   header.is_compressed = (flags & compressed_flag) != 0;
   header.may_impersonate = (flags & impersonate_flag) != 0;

@@ -56,10 +56,14 @@ struct BatchHeader {
   // With a sequence: where the stream was last truncated. A producer that has stored nothing since
   // may have lost batches. It is encoded in the place of `previous_id`, and needs feature level 5.
   std::uint64_t truncated_at = 0;
-  // Reserved for transactions. No client can store such a batch.
+  // These need a sequence and feature level 5. A marker has both flags, and the number of the
+  // transaction that it ends, which is at least 1. Other batches have no number.
   bool is_transactional = false;
   bool is_control = false;
+  bool commits = false;
+  std::uint64_t transaction_number = 0;
 
+  bool is_marker() const { return transaction_number != 0; }
   // Fewer than `records` if the cleaner has left gaps.
   std::uint32_t stored_records() const {
     return format == NativeFormat::stream_entries ? records : entries;

@@ -145,7 +145,9 @@ std::optional<Row> Index::find(MessageId id) const {
 }
 
 Ordinal Index::search_start(std::uint64_t timestamp_ms) const {
-  const auto is_earlier = [&](const Row& row) { return row.timestamp_ms < timestamp_ms; };
+  const auto is_earlier = [&](const Row& row) {
+    return row.timestamp_ms < timestamp_ms || row.kind != RowKind::records;
+  };
   if (head_.empty() || !head_.for_each(Ordinal(), is_earlier)) return Ordinal();
   for (const std::shared_ptr<Page>& page : pages_)
     if (page->summary.highest_timestamp_ms >= timestamp_ms) return page->summary.first;
@@ -155,7 +157,7 @@ Ordinal Index::search_start(std::uint64_t timestamp_ms) const {
 std::optional<Row> Index::find_time(std::uint64_t timestamp_ms) const {
   std::optional<Row> found;
   for_each(search_start(timestamp_ms), [&](const Row& row) {
-    if (row.timestamp_ms >= timestamp_ms) found = row;
+    if (row.timestamp_ms >= timestamp_ms && row.kind == RowKind::records) found = row;
     return !found;
   });
   return found;

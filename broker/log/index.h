@@ -51,7 +51,7 @@ class Index {
     return visit_rows(from, true, visit);
   }
   std::optional<Row> find(MessageId id) const;
-  // The first row whose timestamp is not below that.
+  // The first row whose timestamp is not below that, apart from markers and aborted rows.
   std::optional<Row> find_time(std::uint64_t timestamp_ms) const;
   // Each page that changes gets a new key with that revision, and is joined with a neighbour if
   // both fit into one page. REQUIRES: the changes name existing rows, in order, and keep back().

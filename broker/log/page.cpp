@@ -16,7 +16,8 @@ PageSummary summarise_page(QueueId stream, const RowList& rows, EntryIndex revis
                       .revision = revision};
   rows.for_each(Ordinal(), [&summary](const Row& row) {
     summary.totals += RowTotals::of(row);
-    summary.highest_timestamp_ms = std::max(summary.highest_timestamp_ms, row.timestamp_ms);
+    if (row.kind == RowKind::records)
+      summary.highest_timestamp_ms = std::max(summary.highest_timestamp_ms, row.timestamp_ms);
     summary.lowest_entry = std::min(summary.lowest_entry, row.id.entry);
     summary.highest_entry = std::max(summary.highest_entry, row.id.entry);
     summary.last_arrived = std::max(summary.last_arrived, row.arrived);

@@ -18,7 +18,7 @@ constexpr char page_key_prefix = 'l';
 
 struct RowTotals {
   std::uint64_t rows = 0;
-  std::uint64_t records = 0;  // without those that the cleaner has removed
+  std::uint64_t records = 0;  // see Row::stored_records()
   std::uint64_t body_bytes = 0;
   std::uint64_t property_bytes = 0;
 

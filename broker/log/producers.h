@@ -29,6 +29,9 @@ enum class BatchRefusal : std::uint8_t {
   old_epoch = 5,
   unknown_producer = 6,  // and it is not that producer's first batch: see BatchHeader::is_resuming
   old_duplicate = 7,     // its records were stored, at an offset that is no longer known
+  // These need feature level 5.
+  no_transaction = 8,    // its transaction was not opened in this stream and epoch, or has ended
+  open_transaction = 9,  // it is not transactional, and its producer has a transaction open
 };
 
 class Producers {

@@ -1,5 +1,8 @@
 // A packed row is a byte of RowField bits, and then those fields in the order of their bits.
-// An encoded list has two values for each block: the end offset of its last row, and its rows.
+// A row whose kind or transaction differs from the previous one's has a removed_field that repeats
+// the previous value. The actual value follows, and then the kind and the transaction in one
+// varint. An encoded list has two values for each block: the end offset of its last row, and its
+// rows.
 #include "broker/log/row_list.h"
 
 #include <algorithm>
@@ -21,12 +24,29 @@ enum RowField : std::uint8_t {
   removed_field = 128,
 };
 
+constexpr unsigned row_kind_bits = 2;
+
 std::int64_t row_difference(std::uint64_t value, std::uint64_t base) {
   return static_cast<std::int64_t>(value - base);
 }
 
 std::int64_t timestamp_lead(const Row& row) {
   return row_difference(row.timestamp_ms, row.arrived.value);
+}
+
+bool differs_in_transaction(const Row& row, const Row& previous) {
+  return row.kind != previous.kind || row.transaction != previous.transaction;
+}
+
+void pack_row_transaction(ByteWriter& out, const Row& row) {
+  const std::uint64_t distance = row.transaction == 0 ? 0 : row.offset.value + 2 - row.transaction;
+  out.varint(distance << row_kind_bits | std::to_underlying(row.kind));
+}
+
+void unpack_row_transaction(ByteReader& in, Row& row) {
+  const std::uint64_t value = in.varint(), distance = value >> row_kind_bits;
+  row.kind = static_cast<RowKind>(value - (distance << row_kind_bits));
+  row.transaction = distance == 0 ? 0 : row.offset.value + 2 - distance;
 }
 
 std::uint8_t changed_fields(const Row& row, const Row& previous) {
@@ -38,7 +58,8 @@ std::uint8_t changed_fields(const Row& row, const Row& previous) {
   if (row.properties != previous.properties) fields |= properties_field;
   if (row.arrived != previous.arrived) fields |= arrival_field;
   if (timestamp_lead(row) != timestamp_lead(previous)) fields |= timestamp_field;
-  if (row.removed != previous.removed) fields |= removed_field;
+  if (row.removed != previous.removed || differs_in_transaction(row, previous))
+    fields |= removed_field;
   return static_cast<std::uint8_t>(fields);
 }
 
@@ -56,7 +77,11 @@ void pack_row(ByteWriter& out, const Row& row, const Row& previous) {
   if ((fields & arrival_field) != 0)
     out.zigzag(row_difference(row.arrived.value, previous.arrived.value));
   if ((fields & timestamp_field) != 0) out.zigzag(timestamp_lead(row));
-  if ((fields & removed_field) != 0) out.varint(row.removed);
+  if ((fields & removed_field) == 0) return;
+  if (!differs_in_transaction(row, previous)) return out.varint(row.removed);
+  out.varint(previous.removed);
+  out.varint(row.removed);
+  pack_row_transaction(out, row);
 }
 
 }  // namespace
@@ -80,9 +105,15 @@ bool unpack_row(ByteReader& in, Row& row) {
   if ((fields & properties_field) != 0) row.properties = read_u32();
   if ((fields & arrival_field) != 0) row.arrived.value += read_difference();
   if ((fields & timestamp_field) != 0) lead = read_difference();
-  if ((fields & removed_field) != 0) row.removed = read_u32();
+  if ((fields & removed_field) != 0) {
+    const std::uint32_t previous = std::exchange(row.removed, read_u32());
+    if (row.removed == previous) {
+      row.removed = read_u32();
+      unpack_row_transaction(in, row);
+    }
+  }
   row.timestamp_ms = row.arrived.value + lead;
-  return in.ok() && row.records > 0 && row.removed <= row.records;
+  return in.ok() && row.records > 0 && row.removed <= row.records && row.kind <= RowKind::aborted;
 }
 
 void RowList::push_back(const Row& row) {

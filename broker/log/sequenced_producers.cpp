@@ -4,16 +4,21 @@
 //   producer   | epoch | time | next sequence | stored | number of batches u8 | batches |
 //   batch      | offset | records |
 //
+// Version 2 is for producers that have had a transaction, which may have no batches. Before the
+// producer it has the transaction's number, is_open (u8) and is_sequence_unknown (u8).
+//
 // Numbers without a type are varints, and the newest batch is first.
 #include "broker/log/sequenced_producers.h"
 
 #include <algorithm>
 
+#include "broker/log/transactions/transaction_payloads.h"
+
 namespace warren::log {
 
 namespace {
 
-constexpr std::uint8_t sequenced_producer_version = 1;
+constexpr std::uint8_t sequenced_producer_version = 1, transactional_producer_version = 2;
 constexpr std::uint64_t written_step_ms = 60'000;
 // More than a log entry can add, and few enough not to delay it.
 constexpr std::size_t max_forgotten_per_step = 8192;
@@ -29,11 +34,16 @@ SequencedProducers::Producer SequencedProducers::Producer::starting_at(
   return {.next_sequence = sequence.base_sequence, .epoch = sequence.epoch};
 }
 
+void SequencedProducers::Producer::raise_epoch(std::uint16_t to) {
+  if (to > epoch) *this = {.transaction = transaction, .epoch = to};
+}
+
 void SequencedProducers::Producer::append(std::uint32_t count, Ordinal offset) {
   std::shift_right(offsets.begin(), offsets.end(), 1);
   std::shift_right(records.begin(), records.end(), 1);
   offsets.front() = offset;
   records.front() = count;
+  is_sequence_unknown = false;
   next_sequence = sequence_distance(0, next_sequence + count);
   stored = std::min(stored + std::min(count, max_sequence_distance), max_sequence_distance);
 }
@@ -43,6 +53,13 @@ std::expected<std::optional<Ordinal>, BatchRefusal> SequencedProducers::Producer
     const BatchHeader& batch) const {
   const ProducerSequence& sequence = batch.sequence.value();
   if (sequence.epoch < epoch) return std::unexpected(BatchRefusal::old_epoch);
+  if (batch.is_transactional && (!is_open || sequence.epoch > epoch))
+    return std::unexpected(BatchRefusal::no_transaction);
+  if (!batch.is_transactional && is_open) return std::unexpected(BatchRefusal::open_transaction);
+  if (is_sequence_unknown) {
+    if (sequence.base_sequence == 0 || batch.is_resuming) return std::nullopt;
+    return std::unexpected(BatchRefusal::unknown_producer);
+  }
   if (sequence.base_sequence == (sequence.epoch > epoch ? 0 : next_sequence)) return std::nullopt;
   if (sequence.epoch > epoch) return std::unexpected(BatchRefusal::gap);
   const std::uint32_t behind = sequence_distance(sequence.base_sequence, next_sequence);
@@ -89,9 +106,9 @@ bool SequencedProducers::Producer::decode(ByteReader& in) {
   epoch = static_cast<std::uint16_t>(number(0, INT16_MAX));
   written = Stamp(in.varint());
   next_sequence = number(0, INT32_MAX);
-  stored = number(1, max_sequence_distance);
+  stored = number(transaction == 0 ? 1 : 0, max_sequence_distance);
   const std::size_t count = in.u8();
-  if (count == 0 || count > remembered_batches) return false;
+  if ((count == 0) != (stored == 0) || count > remembered_batches) return false;
   for (std::size_t i = 0; i < count; ++i) {
     offsets[i] = Ordinal(in.varint());
     records[i] = number(1, UINT32_MAX);
@@ -107,15 +124,18 @@ std::expected<std::optional<Ordinal>, BatchRefusal> SequencedProducers::accept(
   Producer next = Producer::starting_at(sequence);
   std::optional<Ordinal> earlier;
   if (known == producers_.end()) {
+    if (batch.is_transactional) return std::unexpected(BatchRefusal::no_transaction);
     if (!has_room(stream)) return std::unexpected(BatchRefusal::many_producers);
     if (sequence.base_sequence != 0 && !batch.is_resuming)
       return std::unexpected(BatchRefusal::unknown_producer);
   } else {
+    next.transaction = known->second.transaction;
+    next.is_open = known->second.is_open;
     const auto checked = known->second.check(batch);
     if (checked) {
       earlier = *checked;
-      if (sequence.epoch == known->second.epoch) next = known->second;
-    } else if (checked.error() != BatchRefusal::gap ||
+      if (sequence.epoch == known->second.epoch && known->second.stored > 0) next = known->second;
+    } else if (checked.error() != BatchRefusal::gap || batch.is_transactional ||
                known->second.offsets.front().value >= batch.truncated_at) {
       return checked;
     } else if (!batch.is_resuming) {
@@ -153,9 +173,59 @@ void SequencedProducers::merge(const Key& key, const Producer& saved) {
   const auto known = producers_.find(key);
   if (known == producers_.end()) {
     if (has_room(key.stream)) update(key, add(key, saved), saved);
-  } else if (saved.follows(known->second)) {
+  } else if (known->second.transaction == 0 && saved.follows(known->second)) {
     update(key, known->second, saved);
   }
+}
+
+std::optional<BatchRefusal> SequencedProducers::open(QueueId stream,
+                                                     const ProducerTransaction& transaction,
+                                                     Stamp now) {
+  const Key key{stream, transaction.producer_id};
+  const auto known = producers_.find(key);
+  const bool is_new = known == producers_.end();
+  if (is_new && !has_room(stream)) return BatchRefusal::many_producers;
+  Producer next =
+      is_new ? Producer{.epoch = transaction.epoch, .is_sequence_unknown = true} : known->second;
+  if (transaction.epoch < next.epoch) return BatchRefusal::old_epoch;
+  if (transaction.number <= next.transaction) return BatchRefusal::no_transaction;
+  next.raise_epoch(transaction.epoch);
+  next.transaction = transaction.number;
+  next.is_open = true;
+  next.written = round_written(now);
+  update(key, is_new ? add(key, next) : known->second, next);
+  return std::nullopt;
+}
+
+void SequencedProducers::note_marker(QueueId stream, const ProducerTransaction& marker, Stamp now) {
+  const Key key{stream, marker.producer_id};
+  const auto known = producers_.find(key);
+  const bool is_new = known == producers_.end();
+  if (is_new && !has_room(stream)) return;
+  Producer next =
+      is_new ? Producer{.epoch = marker.epoch, .is_sequence_unknown = true} : known->second;
+  if (marker.number < next.transaction) return;
+  next.raise_epoch(marker.epoch);
+  next.transaction = marker.number;
+  next.is_open = false;
+  next.written = round_written(now);
+  update(key, is_new ? add(key, next) : known->second, next);
+}
+
+bool SequencedProducers::is_open(QueueId stream, std::uint64_t producer_id) const {
+  const auto known = producers_.find(Key{stream, producer_id});
+  return known != producers_.end() && known->second.is_open;
+}
+
+std::optional<ListedProducer> SequencedProducers::describe(QueueId stream, std::uint64_t from,
+                                                           Stamp now) const {
+  const auto found = producers_.lower_bound(Key{stream, from});
+  if (found == producers_.end() || found->first.stream != stream) return std::nullopt;
+  const Producer& producer = found->second;
+  const auto last = static_cast<std::int32_t>(sequence_distance(1, producer.next_sequence));
+  return ListedProducer{stream, found->first.producer_id, producer.epoch,
+                        producer.stored == 0 ? -1 : last,
+                        now.value - std::min(now, producer.written).value};
 }
 
 bool SequencedProducers::has_room(QueueId stream) const {
@@ -165,6 +235,7 @@ bool SequencedProducers::has_room(QueueId stream) const {
 
 SequencedProducers::Producer& SequencedProducers::add(const Key& key, const Producer& producer) {
   ++counts_[key.stream];
+  open_count_ += producer.is_open ? 1 : 0;
   by_age_.emplace(producer.written, key);
   Producer& added = producers_.emplace(key, producer).first->second;
   added.is_changed = false;
@@ -177,6 +248,7 @@ void SequencedProducers::update(const Key& key, Producer& known, const Producer&
     by_age_.erase({known.written, key});
     by_age_.emplace(changed.written, key);
   }
+  open_count_ = open_count_ + (changed.is_open ? 1 : 0) - (known.is_open ? 1 : 0);
   known = changed;
   known.is_changed = true;
 }
@@ -185,6 +257,7 @@ void SequencedProducers::forget(Key key) {
   const auto known = producers_.find(key);
   if (!known->second.is_changed) changed_.push_back(key);
   by_age_.erase({known->second.written, key});
+  open_count_ -= known->second.is_open ? 1 : 0;
   producers_.erase(known);
   if (--counts_[key.stream] == 0) counts_.erase(key.stream);
 }
@@ -193,7 +266,13 @@ void SequencedProducers::forget_idle(Stamp now) {
   for (std::size_t left = max_forgotten_per_step; left > 0 && !by_age_.empty(); --left) {
     const auto [written, key] = *by_age_.begin();
     if (now < written.next(size() < max_per_stream ? idle_ms : crowded_idle_ms)) return;
-    forget(key);
+    if (Producer& known = producers_.find(key)->second; known.is_open) {
+      Producer renewed = known;
+      renewed.written = round_written(now);
+      update(key, known, renewed);
+    } else {
+      forget(key);
+    }
   }
 }
 
@@ -217,8 +296,14 @@ StatePart SequencedProducers::part_of(const Key& key) const {
   const auto known = producers_.find(key);
   if (known == producers_.end()) return {name.take(), std::nullopt};
   ByteWriter out;
-  out.u8(sequenced_producer_version);
-  known->second.encode(out);
+  const Producer& producer = known->second;
+  out.u8(producer.transaction == 0 ? sequenced_producer_version : transactional_producer_version);
+  if (producer.transaction != 0) {
+    out.varint(producer.transaction);
+    out.boolean(producer.is_open);
+    out.boolean(producer.is_sequence_unknown);
+  }
+  producer.encode(out);
   return {name.take(), out.take()};
 }
 
@@ -244,8 +329,13 @@ bool SequencedProducers::restore(std::string_view key, std::string_view bytes) {
   const Key restored{QueueId(name.u64_be()), name.u64_be()};
   ByteReader in(bytes);
   Producer producer;
-  if (!name.ok() || !name.at_end() || in.u8() != sequenced_producer_version ||
-      !producer.decode(in) || !in.at_end() || producers_.contains(restored))
+  const std::uint8_t version = in.u8();
+  if (version == transactional_producer_version)
+    producer = {
+        .transaction = in.varint(), .is_open = in.boolean(), .is_sequence_unknown = in.boolean()};
+  if (version != sequenced_producer_version && producer.transaction == 0) return false;
+  if (!name.ok() || !name.at_end() || !producer.decode(in) || !in.at_end() ||
+      producers_.contains(restored))
     return false;
   add(restored, producer);
   return true;
@@ -257,6 +347,7 @@ std::optional<std::uint64_t> SequencedProducers::encode_slice(QueueId stream, st
   for (auto at = producers_.lower_bound(Key{stream, from});
        at != producers_.end() && at->first.stream == stream; ++at, --limit) {
     if (limit == 0) return at->first.producer_id;
+    if (at->second.transaction != 0) continue;
     out.u64_be(at->first.producer_id);
     at->second.encode(out);
   }

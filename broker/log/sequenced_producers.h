@@ -22,6 +22,7 @@
 #include "broker/base/state_part.h"
 #include "broker/log/batch_header.h"
 #include "broker/log/producers.h"
+#include "broker/log/transactions/open_transactions.h"
 
 namespace warren::log {
 
@@ -32,6 +33,8 @@ constexpr std::uint32_t sequence_distance(std::uint32_t from, std::uint32_t to) 
 // A sequence that is further ahead than this counts as behind.
 inline constexpr std::uint32_t max_sequence_distance = 1u << 30;
 
+struct ListedProducer;  // transactions/transaction_payloads.h
+
 class SequencedProducers {
  public:
   // Replicas that differed in these would store different batches. A producer counts once for each
@@ -39,7 +42,7 @@ class SequencedProducers {
   static constexpr std::size_t remembered_batches = 5;
   static constexpr std::size_t max_per_group = 100'000, max_per_stream = 25'000;
   // An idle producer is forgotten after the first time, or after the second while the group has
-  // `max_per_stream` producers or more. It is never forgotten earlier.
+  // `max_per_stream` producers or more. It is never forgotten earlier, or in a transaction.
   static constexpr std::uint64_t idle_ms = 24 * 3'600'000, crowded_idle_ms = 3'600'000;
 
   static constexpr char key_prefix = 'p';
@@ -63,6 +66,19 @@ class SequencedProducers {
   std::size_t size() const { return producers_.size(); }
   std::size_t memory_bytes() const;
 
+  // --- Transactions. The stream's OpenTransactions has the details of those that are open.
+
+  // Returns why it cannot be opened, which changes nothing. Each number opens only once.
+  std::optional<BatchRefusal> open(QueueId stream, const ProducerTransaction& transaction,
+                                   Stamp now);
+  // Raises the producer's number and epoch to the marker's, unless it is new and there is no room.
+  // A marker with an old number does nothing.
+  void note_marker(QueueId stream, const ProducerTransaction& marker, Stamp now);
+  bool is_open(QueueId stream, std::uint64_t producer_id) const;
+  std::size_t open_count() const { return open_count_; }
+  // The stream's first producer from that id on, without its transaction.
+  std::optional<ListedProducer> describe(QueueId stream, std::uint64_t from, Stamp now) const;
+
   // --- Snapshots, with one part for each stream and producer. See queue_group::QueueParts.
 
   void snapshot(std::vector<StatePart>& parts) const;
@@ -70,7 +86,7 @@ class SequencedProducers {
   // Returns false if malformed.
   bool restore(std::string_view key, std::string_view bytes);
 
-  // --- Backups.
+  // --- Backups. They omit transactional producers, which get new epochs after a restore.
 
   // Writes up to `limit` of a stream's producers, from the id `from` on. Returns the next one's id.
   std::optional<std::uint64_t> encode_slice(QueueId stream, std::uint64_t from, std::size_t limit,
@@ -91,11 +107,15 @@ class SequencedProducers {
     std::array<Ordinal, remembered_batches> offsets{};
     std::array<std::uint32_t, remembered_batches> records{};
     std::uint32_t next_sequence = 0;
-    std::uint32_t stored = 0;  // so many sequences before the next one are known to be stored
+    std::uint32_t stored = 0;       // so many sequences before the next one are known to be stored
+    std::uint64_t transaction = 0;  // the highest number that was opened or ended
     std::uint16_t epoch = 0;
-    bool is_changed = false;  // since the last snapshot of this replica
+    bool is_open = false;
+    bool is_sequence_unknown = false;  // it was added by a transaction, and has no batch yet
+    bool is_changed = false;           // since the last snapshot of this replica
 
     static Producer starting_at(const ProducerSequence& sequence);
+    void raise_epoch(std::uint16_t to);
     void append(std::uint32_t count, Ordinal offset);
     std::expected<std::optional<Ordinal>, BatchRefusal> check(const BatchHeader& batch) const;
     bool follows(const Producer& other) const;
@@ -114,6 +134,7 @@ class SequencedProducers {
   absl::btree_map<Key, Producer> producers_;
   absl::btree_set<std::pair<Stamp, Key>> by_age_;
   absl::btree_map<QueueId, std::size_t> counts_;
+  std::size_t open_count_ = 0;
   std::vector<Key> changed_;  // or forgotten; a key may be listed twice
 };
 

@@ -23,5 +23,8 @@ constexpr PartId topic_group_part_id{4};
 constexpr PartId stream_bounds_part_id{7};
 // The cleaner of compacted topics. Its commands are applied by the machine.
 constexpr PartId cleaner_part_id{6};
+// Opens and lists the transactions of sequenced producers in streams, and coordinates them.
+constexpr PartId stream_transaction_part_id{9};
+constexpr PartId transaction_coordinator_part_id{10};
 
 }  // namespace warren::queue

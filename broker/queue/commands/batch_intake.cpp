@@ -5,6 +5,7 @@
 
 #include "broker/log/sequences.h"
 #include "broker/queue/stream/stream_rows.h"
+#include "broker/queue/stream/stream_transactions.h"
 
 namespace warren::queue {
 
@@ -22,6 +23,13 @@ std::uint64_t bytes_of_parts(const LargeBodies::Parts& parts) {
   for (const BodyPart& part : parts)
     bytes += part.size;
   return bytes;
+}
+
+log::RowKind kind_of_batch(const Enqueue& command, const log::BatchHeader& header) {
+  if (header.is_marker()) return log::RowKind::marker;
+  const bool is_aborted =
+      header.is_transactional && command.restored != nullptr && command.restored->failures > 0;
+  return is_aborted ? log::RowKind::aborted : log::RowKind::records;
 }
 
 }  // namespace
@@ -47,9 +55,19 @@ Outcome BatchIntake::enqueue(const Enqueue& command, Effects& effects) {
   if (record == nullptr || record->sealed) return store_nothing({OutcomeCode::queue_gone, 0});
   if (bytes_of_parts(parts) != command.upload_octets) return refuse(BatchRefusal::incomplete);
 
+  // A coordinator also sends its marker to a stream that has refused the opening.
+  const bool ends_transaction = header->is_marker() && command.restored == nullptr;
+  if (ends_transaction && !record->uses_log())
+    return store_nothing({OutcomeCode::ok, only_duplicates});
   const auto omitted = admit(*record, command, *header);
   if (!omitted) return refuse(omitted.error());
-  if (header->sequence && command.restored == nullptr) {
+  if (ends_transaction) {
+    const bool was_open = end_transaction(*header, *record, sequenced_producers_, command.stamp);
+    if (!header->commits || !was_open)
+      streams_.aborts().step(*record, command.message.entry, effects);
+    queues_.mark_changed(record->id);
+    if (!was_open) return store_nothing({OutcomeCode::ok, only_duplicates});
+  } else if (header->sequence && command.restored == nullptr) {
     const auto earlier = sequenced_producers_.accept(
         record->id, *header, record->messages.next(LevelNumber()), command.stamp);
     if (!earlier) return refuse(earlier.error());
@@ -80,8 +98,11 @@ std::expected<std::uint32_t, BatchRefusal> BatchIntake::admit(QueueRecord& recor
     return std::unexpected(BatchRefusal::malformed);
   if (command.is_announcement() ? !record.keys : !record.uses_log())
     return std::unexpected(BatchRefusal::not_a_log);
-  if (command.restored == nullptr)
+  if (command.restored == nullptr) {
+    if (header.is_control != header.is_marker() || (header.is_transactional && !header.sequence))
+      return std::unexpected(BatchRefusal::malformed);
     return header.producer.empty() ? 0 : record.producers.edit().accept(header);
+  }
   if (command.restored->returns >= header.records || command.size + command.upload_octets == 0)
     return std::unexpected(BatchRefusal::malformed);
   // A backup lists the producers before the batches, so a batch may have a higher id. The stream
@@ -93,14 +114,19 @@ std::expected<std::uint32_t, BatchRefusal> BatchIntake::admit(QueueRecord& recor
 
 Ordinal BatchIntake::append(QueueRecord& record, const Enqueue& command, const Message& message,
                             const log::BatchHeader& header, Effects& effects) {
+  BatchRow row{header.timestamp_ms, kind_of_batch(command, header)};
+  if (header.is_transactional && !header.is_marker() && command.restored == nullptr) {
+    const Ordinal first = record.messages.next(LevelNumber());
+    row.transaction = record.transactions.edit().add_batch(header.sequence->producer_id,
+                                                           {first, first.next(message.records)});
+  }
   if (command.restored == nullptr)
-    streams_.append(record, message, command.stamp, effects, header.timestamp_ms);
+    streams_.append(record, message, command.stamp, effects, row);
   else
-    streams_.append_restored(record, message, *command.restored, command.stamp, effects,
-                             header.timestamp_ms);
+    streams_.append_restored(record, message, *command.restored, command.stamp, effects, row);
   effects.grown.push_back(record.id);
   const Ordinal offset(record.messages.next(LevelNumber()).value - message.records);
-  if (header.sequence && command.restored != nullptr) {
+  if (header.sequence && !header.is_transactional && command.restored != nullptr) {
     const std::uint64_t age_ms = std::min(command.stamp.value, command.restored->duration_ms);
     sequenced_producers_.note_restored(record.id, header, offset,
                                        Stamp(command.stamp.value - age_ms));

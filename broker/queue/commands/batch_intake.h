@@ -27,8 +27,10 @@ class BatchIntake {
 
   // Outcomes: ok with the offset of the first stored record, or with `only_duplicates`; queue_gone;
   // rejected with a log::BatchRefusal. An announcement's ok has the number of duplicates instead.
-  // A sequenced producer's batch may also be `repeated`.
+  // A sequenced producer's batch may also be `repeated`. A marker whose transaction is not open is
+  // ok with `only_duplicates`.
   // A restored batch is not deduplicated, and omits its first RestoredState::returns records.
+  // It opens and ends no transaction. If it is transactional and has `failures`, it is aborted.
   Outcome enqueue(const Enqueue& command, Effects& effects);
 
  private:

@@ -68,8 +68,15 @@ struct Level {
 
 using LevelLists = std::map<LevelNumber, MessageList>;
 
+// All records of a marker or an aborted row count as removed.
 inline Message message_of(const log::Row& row) {
-  return {row.offset, row.id, row.size, row.properties, Stamp(), row.records, row.removed};
+  return {row.offset,
+          row.id,
+          row.size,
+          row.properties,
+          Stamp(),
+          row.records,
+          row.records - row.stored_records()};
 }
 
 class MessageLevels {
@@ -99,7 +106,7 @@ class MessageLevels {
   // Null unless it has rows. A Level does not show them; the functions below do.
   const log::Index* log() const { return log_.get(); }
 
-  std::uint64_t size() const { return size_; }  // counts each record of a batch
+  std::uint64_t size() const { return size_; }  // see log::Row::stored_records()
   // The same, but a batch counts as one.
   std::uint64_t rows() const { return log_ ? top_.messages.size() + log_->totals().rows : size_; }
   std::uint64_t octets() const { return octets_; }

@@ -7,6 +7,7 @@
 #include "broker/base/check.h"
 #include "broker/queue/backup/deduplication_state.h"
 #include "broker/queue/state/snapshot_codec.h"
+#include "broker/queue/stream/stream_transactions.h"
 
 namespace warren::queue {
 
@@ -22,7 +23,7 @@ std::size_t record_memory_bytes(const QueueRecord& record) {
          (record.tail ? record.tail->messages().memory_octets() : 0) +
          (record.publishers ? record.publishers->memory_octets() : 0) +
          (record.prepared ? record.prepared->memory_octets() : 0) +
-         record.producers->memory_bytes();
+         record.producers->memory_bytes() + record.transactions->memory_bytes();
 }
 
 }  // namespace
@@ -176,6 +177,11 @@ Outcome Machine::restore_deduplication(QueueId id, std::string_view slice, const
   return {is_merged ? OutcomeCode::ok : OutcomeCode::rejected};
 }
 
+Outcome Machine::apply(const log::TransactionOpening& opening) {
+  return open_transaction(opening, state_->queues, sequenced_producers(), state_->streams.aborts(),
+                          state_->now);
+}
+
 Outcome Machine::add_part(UploadKey upload, const BodyPart& part, Effects&) {
   state_->bodies.add_part(upload, part);
   return {};
@@ -242,6 +248,7 @@ void Machine::end_session(SessionId session, Effects& effects) {
 }
 
 std::optional<Stamp> Machine::next_due() const {
+  if (state_->streams.aborts().has_work()) return Stamp(1);
   const auto message = state_->schedule.next_due(), stream = state_->streams.next_due();
   return message && stream ? std::min(message, stream) : message ? message : stream;
 }

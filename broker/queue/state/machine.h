@@ -23,6 +23,10 @@
 #include "broker/queue/state/queue_record.h"
 #include "broker/queue/stream/producer_command.h"
 
+namespace warren::log {
+struct TransactionOpening;
+}
+
 namespace warren::queue {
 
 class Machine {
@@ -112,6 +116,11 @@ class Machine {
   Outcome restore_bounds(QueueId id, Ordinal start, Ordinal end) {
     return state_->streams.restore_bounds(id, start, end);
   }
+  Outcome apply(const log::TransactionOpening& opening);
+  // See StreamAborts. REQUIRES: called once for each entry.
+  void resume_aborts(EntryIndex entry, Effects& effects) {
+    state_->streams.aborts().resume(entry, effects);
+  }
   // See StreamCleaning.
   Outcome clean(const Cleaning& cleaning, Effects& effects) {
     return state_->cleaning.apply(cleaning, effects);
@@ -173,7 +182,7 @@ class Machine {
   bool names_entry(EntryIndex entry) const { return live_entries().references(entry) != 0; }
   // A leader whose catalog is older than this must not apply its policies.
   CatalogIndex policies_at() const { return state_->policies_at; }
-  // When release_due() next has work.
+  // When release_due() or resume_aborts() next has work.
   std::optional<Stamp> next_due() const;
   bool has_stream_timers() const { return state_->streams.has_timers(); }
   std::size_t memory_bytes() const;

@@ -26,13 +26,14 @@ enum Rare : std::uint64_t {
   has_keys = 2,
   has_prepared = 4,
   has_tail = 8,
-  has_delivered = 16,    // feature level 4
-  has_restore = 32,      // feature level 4
-  has_arrivals = 64,     // feature level 4
-  has_aside_keys = 128,  // feature level 4
-  has_log = 256,         // feature level 4
-  has_producers = 512,   // feature level 4
-  has_cleaning = 8192,   // feature level 4
+  has_delivered = 16,             // feature level 4
+  has_restore = 32,               // feature level 4
+  has_arrivals = 64,              // feature level 4
+  has_aside_keys = 128,           // feature level 4
+  has_log = 256,                  // feature level 4
+  has_producers = 512,            // feature level 4
+  has_cleaning = 8192,            // feature level 4
+  has_open_transactions = 16384,  // feature level 5
 };
 
 void encode_delivered(ByteWriter& out, const std::map<LevelNumber, Ordinal>& delivered) {
@@ -198,7 +199,8 @@ std::uint64_t QueueRecord::rare() const {
          (*restore ? has_restore : 0) |
          (stores_arrivals && knows_arrivals(messages) ? has_arrivals : 0) |
          (aside_keys->empty() ? 0 : has_aside_keys) | (messages.log() != nullptr ? has_log : 0) |
-         (producers->empty() ? 0 : has_producers) | (cleaning->empty() ? 0 : has_cleaning);
+         (producers->empty() ? 0 : has_producers) | (cleaning->empty() ? 0 : has_cleaning) |
+         (transactions->empty() ? 0 : has_open_transactions);
 }
 
 void QueueRecord::encode_rare(ByteWriter& out) const {
@@ -217,12 +219,14 @@ void QueueRecord::encode_rare(ByteWriter& out) const {
   if (messages.log() != nullptr) messages.log()->encode(out);
   if (!producers->empty()) producers->encode(out);
   if (!cleaning->empty()) cleaning->encode(out);
+  if (!transactions->empty()) transactions->encode(out);
 }
 
 bool QueueRecord::decode_rare(ByteReader& in) {
   const std::uint64_t there = in.varint();
   if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered | has_restore |
-               has_arrivals | has_aside_keys | has_log | has_producers | has_cleaning) ||
+               has_arrivals | has_aside_keys | has_log | has_producers | has_cleaning |
+               has_open_transactions) ||
       ((there & has_keys) != 0) != bool(keys))
     return false;
   if ((there & has_publishers) != 0) {
@@ -242,6 +246,8 @@ bool QueueRecord::decode_rare(ByteReader& in) {
   if ((there & has_log) != 0 && !(stream && messages.decode_log(in))) return false;
   if ((there & has_producers) != 0 && !producers.edit().decode(in)) return false;
   if ((there & has_cleaning) != 0 && !(stream && cleaning.edit().decode(in))) return false;
+  if ((there & has_open_transactions) != 0 && !(stream && transactions.edit().decode(in)))
+    return false;
   return in.ok();
 }
 

@@ -15,6 +15,7 @@
 #include "broker/base/lazy.h"
 #include "broker/log/cleaner/cleaning_state.h"
 #include "broker/log/producers.h"
+#include "broker/log/transactions/open_transactions.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/index/message_levels.h"
 #include "broker/queue/settings.h"
@@ -68,6 +69,7 @@ struct QueueRecord {
   std::unique_ptr<PublisherBook> publishers;  // none: nobody has numbered his messages
   Lazy<log::Producers> producers;             // of a stream's batches
   Lazy<log::CleaningState> cleaning;          // of a stream that the cleaner has visited
+  Lazy<log::OpenTransactions> transactions;   // of a stream's sequenced producers
   Lazy<RestorePosition> restore;              // of the next message of the latest restore
   Lazy<absl::btree_map<MessageId, OrderKey>> aside_keys;  // of delayed and prepared messages
 

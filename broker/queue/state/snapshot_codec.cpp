@@ -158,6 +158,7 @@ bool decode_queue_chunk(std::string_view bytes, MachineState& state, LevelLists 
   count_references(record, state.bodies);
   state.schedule.restore(record);
   state.streams.update_timer(record);
+  state.streams.aborts().update(record);
   state.holdings.restore(record);
   record.messages.for_each_level([&](LevelNumber, const Level& level) {
     if (level.mark.committed != level.mark.redelivered_below) state.marked.insert(record.id);

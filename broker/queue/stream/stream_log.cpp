@@ -17,9 +17,9 @@ constexpr std::size_t max_drops_per_step = 4096;
 }  // namespace
 
 void StreamLog::append(QueueRecord& record, Message message, Stamp now, Effects& effects,
-                       std::optional<std::uint64_t> timestamp_ms) {
+                       const BatchRow& batch) {
   message.ordinal = record.messages.next(LevelNumber());
-  store(record, message, now, timestamp_ms);
+  store(record, message, now, batch);
   if (record.tail && has_timers()) {
     const std::uint64_t max_age_ms = record.settings->stream->max_age_ms.value_or(UINT64_MAX);
     record.tail->add(message, now.next(std::min(StreamTail::max_lag_ms, max_age_ms)));
@@ -30,29 +30,30 @@ void StreamLog::append(QueueRecord& record, Message message, Stamp now, Effects&
 
 // A tail must have no gap, so restored messages do not start one, and cannot skip offsets in one.
 void StreamLog::append_restored(QueueRecord& record, Message message, const RestoredState& state,
-                                Stamp now, Effects& effects,
-                                std::optional<std::uint64_t> timestamp_ms) {
+                                Stamp now, Effects& effects, const BatchRow& batch) {
   const LevelNumber only;
   const Ordinal offset(state.number);
   if (state.as != RestoredAs::in_stream || level_of(offset) != only ||
       (record.tail && record.tail->first()))
-    return append(record, message, now, effects, timestamp_ms);
+    return append(record, message, now, effects, batch);
   Level& level = record.messages.at(only);
   message.ordinal = level.next = std::max(level.next, offset);
   // The cleaner leaves gaps in front, where consumers may have their offsets.
-  const bool begins_here = record.messages.empty() && !record.settings->stream->cleans_keys;
-  store(record, message, Stamp(now.value - std::min(now.value, state.duration_ms)), timestamp_ms);
+  const bool begins_here = record.messages.empty() && !record.settings->stream->cleans_keys &&
+                           first_row(record).value_or(log::Row()).kind == log::RowKind::records;
+  store(record, message, Stamp(now.value - std::min(now.value, state.duration_ms)), batch);
   if (begins_here) record.stream->trim(message.ordinal);
   if (record.keys) compact(record, message, now, effects);
   apply_retention(record, now, effects);
 }
 
 void StreamLog::store(QueueRecord& record, const Message& message, Stamp arrived,
-                      std::optional<std::uint64_t> timestamp_ms) {
+                      const BatchRow& batch) {
   if (record.uses_log())
     return record.messages.append_to_log(
         {message.ordinal, message.records, message.id, message.size, message.properties,
-         timestamp_ms.value_or(arrived.value), arrived, message.removed},
+         batch.timestamp_ms.value_or(arrived.value), arrived, message.removed, batch.kind,
+         batch.transaction},
         record.id, pages_.store());
   CHECK(message.records == 1, "stream {} cannot hold a batch", record.id);
   record.stream->note(message.ordinal, arrived);
@@ -170,6 +171,7 @@ void StreamLog::remove(const QueueRecord& record, Effects& effects) {
         record.messages, [&](const Message& message) { bodies_.release(message.id, effects); });
   if (const log::Index* index = record.messages.log()) index->remove_pages();
   timers_.remove(record.id);
+  aborts_.remove(record.id);
 }
 
 void StreamLog::attach_index(QueueRecord& record) {

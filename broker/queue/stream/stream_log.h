@@ -16,12 +16,20 @@
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/queue_record.h"
 #include "broker/queue/state/queue_table.h"
+#include "broker/queue/stream/stream_aborts.h"
 #include "broker/queue/stream/stream_holds.h"
 #include "broker/queue/stream/stream_pages.h"
 #include "broker/queue/stream/stream_timers.h"
 #include "broker/queue/stream/stream_trim.h"
 
 namespace warren::queue {
+
+// The fields of a log::Row that only a batch sets.
+struct BatchRow {
+  std::optional<std::uint64_t> timestamp_ms;
+  log::RowKind kind = log::RowKind::records;
+  std::uint64_t transaction = 0;
+};
 
 class StreamLog {
  public:
@@ -31,11 +39,11 @@ class StreamLog {
   // reference to the message and marks the queue as changed. REQUIRES: record.stream.
   // A batch takes `message.records` offsets and has a timestamp. It REQUIRES record.uses_log().
   void append(QueueRecord& record, Message message, Stamp now, Effects& effects,
-              std::optional<std::uint64_t> timestamp_ms = std::nullopt);
+              const BatchRow& batch = {});
   // The same for a message from a backup, which keeps its offset and its time if the stream has not
   // passed them.
   void append_restored(QueueRecord& record, Message message, const RestoredState& state, Stamp now,
-                       Effects& effects, std::optional<std::uint64_t> timestamp_ms = std::nullopt);
+                       Effects& effects, const BatchRow& batch = {});
   // Stores where the next consumer with that tag starts. Only a reset moves the offset back.
   void store_offset(QueueId id, std::string_view tag, Ordinal next, bool reset);
   // Raises the start offset, unless the trim lies beyond the end. The outcome's value is the start.
@@ -47,6 +55,7 @@ class StreamLog {
   // erased.
   void remove(const QueueRecord& record, Effects& effects);
   StreamPages& pages() { return pages_; }
+  StreamAborts& aborts() { return aborts_; }
 
   // --- Indexed streams: see StreamIndex.
 
@@ -78,8 +87,7 @@ class StreamLog {
   bool decode_holds(ByteReader& in) { return holds_.decode(in); }
 
  private:
-  void store(QueueRecord& record, const Message& message, Stamp arrived,
-             std::optional<std::uint64_t> timestamp_ms);
+  void store(QueueRecord& record, const Message& message, Stamp arrived, const BatchRow& batch);
   void compact(QueueRecord& record, const Message& newest, Stamp now, Effects& effects);
   std::size_t apply_retention(QueueRecord& record, Stamp now, Effects& effects);
   std::size_t trim_tail(QueueRecord& record, Stamp now, Effects& effects);
@@ -88,6 +96,7 @@ class StreamLog {
   QueueTable& queues_;
   BodyReferences& bodies_;
   StreamPages pages_{bodies_};
+  StreamAborts aborts_{queues_, pages_.store()};
   StreamHolds holds_;
   StreamTimers timers_;
   MakeStreamIndex make_index_;

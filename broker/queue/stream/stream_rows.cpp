@@ -32,6 +32,11 @@ Ordinal first_offset(const QueueRecord& record) {
   return first ? std::max(start, first->offset) : record.messages.top().next;
 }
 
+Ordinal stable_offset(const QueueRecord& record) {
+  const std::optional<Ordinal> unstable = record.transactions->first_unstable();
+  return unstable ? std::max(*unstable, first_offset(record)) : record.messages.top().next;
+}
+
 Ordinal offset_at_time(const QueueRecord& record, std::uint64_t timestamp_ms) {
   const Level& level = record.messages.top();
   if (!level.messages.empty())

@@ -45,6 +45,10 @@ std::optional<log::Row> last_row(const QueueRecord& record);
 // The lowest offset that the stream has, or its end if it is empty. After a StreamTrim it may lie
 // within or after the oldest row. A topic's stays before any gap that the cleaner has left.
 Ordinal first_offset(const QueueRecord& record);
+// Every row that ends at or below this offset is committed, aborted or a marker, and keeps its
+// kind. It never falls, and lies from first_offset() to the end. When that makes rows readable, the
+// stream is in Effects::grown.
+Ordinal stable_offset(const QueueRecord& record);
 // The offset of the first row with that timestamp or a later one, or else the stream's end. In the
 // MessageList it may be up to a second's messages lower.
 Ordinal offset_at_time(const QueueRecord& record, std::uint64_t timestamp_ms);

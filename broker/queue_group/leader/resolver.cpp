@@ -15,8 +15,9 @@ namespace warren::queue_group {
 
 namespace {
 
-// Large tombstones and partly resent batches are accepted up to twice the limit plus this reserve.
-// Ordinary tombstones always pass, because a topic may be far above a limit that is new.
+// Large tombstones, partly resent batches and the further batches of a transaction are accepted up
+// to twice the limit plus this reserve. Ordinary tombstones always pass, because a topic may be far
+// above a limit that is new.
 constexpr std::uint64_t compacted_reserve_bytes = 16u << 20, ordinary_tombstone_bytes = 4096;
 
 // Expired tombstones in the last row are removed only once another row follows, so that row must
@@ -40,6 +41,14 @@ StoredIds stored_ids_of(const queue::QueueRecord& record, const log::BatchHeader
   const auto ids = log::range_of(batch.sequences);
   if (!last || !ids || ids->first > *last) return StoredIds::none;
   return ids->last <= *last ? StoredIds::all : StoredIds::some;
+}
+
+// The cleaner cannot pass the first batch of an open transaction, which must therefore be able to
+// end.
+bool continues_transaction(const queue::QueueRecord& record, const log::BatchHeader& batch) {
+  const log::OpenTransaction* open =
+      batch.sequence ? record.transactions->find(batch.sequence->producer_id) : nullptr;
+  return open != nullptr && !open->offsets.empty();
 }
 
 }  // namespace
@@ -138,14 +147,18 @@ bool Resolver::is_compacted_topic_full(QueueId stream, const queue::Publish& pub
     const StoredIds resent =
         batch && record != nullptr ? stored_ids_of(*record, *batch) : StoredIds::none;
     if (resent == StoredIds::all ||
-        (batch && machine_.sequenced_producers().has_stored(stream, *batch)))
+        (batch &&
+         (batch->is_marker() || machine_.sequenced_producers().has_stored(stream, *batch))))
       return false;
     const bool has_reserve = used - *limit < *limit + compacted_reserve_bytes;
     const std::uint64_t bytes = content.body.size() + content.properties.size();
     if (!has_reserve && bytes > ordinary_tombstone_bytes * (batch ? batch->records : 1))
       return true;
     // A batch has one outcome, so a refusal would also fail the ids that are stored.
-    if ((resent == StoredIds::none || !has_reserve) &&
+    const bool may_use_reserve =
+        resent == StoredIds::some ||
+        (batch && record != nullptr && continues_transaction(*record, *batch));
+    if ((!may_use_reserve || !has_reserve) &&
         (publish.upload_octets > 0 ||
          !records::has_only_tombstones({content.properties, content.native, content.body})))
       return true;

@@ -9,6 +9,7 @@
 #include "broker/cluster/placement/membership.h"
 #include "broker/cluster/placement/replica_inventory.h"
 #include "broker/queue_group/cleaner/cleaner_part.h"
+#include "broker/queue_group/parts/stream_transaction_part.h"
 #include "broker/service/backend/moves/move_agent.h"
 #include "broker/service/backend/regrouper.h"
 #include "broker/service/call_sequencer.h"
@@ -32,6 +33,7 @@ BackendConfig completed(BackendConfig config, std::size_t reactors) {
     config.lanes.leader.parts.push_back(part.type);
   config.lanes.leader.parts.push_back(queue_group::CleanerPart::type());
   config.lanes.leader.parts.push_back(queue_group::CleanerPart::regrouping_type());
+  config.lanes.leader.parts.push_back(queue_group::StreamTransactionPart::type());
   config.lanes.leader.cleaner = config.cleaner.times;
   return config;
 }

@@ -35,6 +35,12 @@ ProduceError produce_error_of(log::BatchRefusal refusal) {
               "the records were stored before, and their offsets are no longer known"};
     case old_epoch:
       return {ErrorCode::invalid_producer_epoch, "the producer has written with a later epoch"};
+    case no_transaction:
+      return {ErrorCode::invalid_txn_state,
+              "the batch's transaction has ended, or does not include this partition; abort it"};
+    case open_transaction:
+      return {ErrorCode::invalid_txn_state,
+              "the batch is not transactional; end its producer's open transaction first"};
     case not_a_log:
       return {ErrorCode::unsupported_for_message_format,
               "a stream with x-compaction-key cannot store record batches; write to a topic with "

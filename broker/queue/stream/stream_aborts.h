@@ -1,0 +1,36 @@
+// StreamAborts: changes the kind of the rows of aborted transactions, about a page at a time. The
+// progress is in each stream's log::OpenTransactions, and this class knows which streams have work
+// left. Owned by a StreamLog; pure.
+#pragma once
+
+#include <cstdint>
+#include <set>
+
+#include "broker/base/ids.h"
+#include "broker/log/page_store.h"
+#include "broker/queue/effects.h"
+#include "broker/queue/state/queue_table.h"
+
+namespace warren::queue {
+
+class StreamAborts {
+ public:
+  StreamAborts(QueueTable& queues, const log::PageStore& pages) : queues_(queues), pages_(pages) {}
+
+  // Takes one step, which finishes most aborts. `entry` is the one that is being applied.
+  void step(QueueRecord& record, EntryIndex entry, Effects& effects);
+  // Takes a few steps in the streams that have work left.
+  void resume(EntryIndex entry, Effects& effects);
+  bool has_work() const { return !streams_.empty(); }
+
+  // Call it after a queue was restored, or has gained an abort without a step.
+  void update(const QueueRecord& record);
+  void remove(QueueId stream) { streams_.erase(stream); }
+
+ private:
+  QueueTable& queues_;
+  const log::PageStore& pages_;
+  std::set<QueueId> streams_;
+};
+
+}  // namespace warren::queue
