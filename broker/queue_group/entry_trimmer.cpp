@@ -170,17 +170,27 @@ class UnpagedSlots {
   std::set<std::pair<QueueId, Slot>> slots_;
 };
 
-// Regrouping gives a page a revision too, but all rows of all streams would overfill the filter.
-bool has_lost_records(const log::PageSummary& page) {
-  return page.revision && (page.totals.rows < QueueParts::default_span ||
-                           page.totals.records < page.end.value - page.first.value);
+// Regrouping and aborts give a page a revision too, but all rows of all streams would overfill the
+// filter.
+bool has_lost_records(const log::PageView& page) {
+  const log::PageSummary& summary = page.summary;
+  if (!summary.revision) return false;
+  if (summary.totals.rows < QueueParts::default_span) return true;
+  if (summary.totals.records == summary.end.value - summary.first.value) return false;
+  // The totals also omit markers and aborted rows.
+  auto is_whole = [next = summary.first](const log::Row& row) mutable {
+    return std::exchange(next, row.end()) == row.offset && row.removed == 0;
+  };
+  return !log::for_each_encoded(page.rows, Ordinal(), is_whole);
 }
 
 // Tells which slots of one entry may be in the pages of a stream's index. A page that was never
 // cleaned is assumed to have all that were published to its stream.
 class PagedSlots {
  public:
-  PagedSlots(EntryIndex entry, const SlotFilter& cleaned) : entry_(entry), cleaned_(cleaned) {}
+  PagedSlots(EntryIndex entry, const SlotFilter& cleaned,
+             const std::set<std::pair<QueueId, Ordinal>>& cleaned_pages)
+      : entry_(entry), cleaned_(cleaned), cleaned_pages_(cleaned_pages) {}
 
   bool may_contain(const queue::QueueRecord& record, Slot slot) {
     const log::Index* index = record.messages.log();
@@ -190,7 +200,8 @@ class PagedSlots {
     const auto [known, is_new] = is_in_uncleaned_page_.try_emplace(record.id);
     if (is_new)
       known->second = std::ranges::any_of(index->pages(), [this](const auto& page) {
-        return !has_lost_records(page->summary) && page->summary.may_refer_to(entry_);
+        return page->summary.may_refer_to(entry_) &&
+               !cleaned_pages_.contains({page->summary.stream, page->summary.first});
       });
     return known->second;
   }
@@ -198,6 +209,7 @@ class PagedSlots {
  private:
   const EntryIndex entry_;
   const SlotFilter& cleaned_;
+  const std::set<std::pair<QueueId, Ordinal>>& cleaned_pages_;
   std::map<QueueId, bool> is_in_uncleaned_page_;
 };
 
@@ -283,7 +295,9 @@ void EntryTrimmer::count_paged(std::string_view page) {
     cleaned_.add(view->summary.stream, row.id);
     return true;
   };
-  if (has_lost_records(view->summary)) log::for_each_encoded(view->rows, Ordinal(), add);
+  if (!has_lost_records(*view)) return;
+  cleaned_pages_.emplace(view->summary.stream, view->summary.first);
+  log::for_each_encoded(view->rows, Ordinal(), add);
 }
 
 std::size_t EntryTrimmer::size() const {
@@ -306,7 +320,7 @@ std::optional<std::string> EntryTrimmer::without_settled(EntryIndex entry, std::
   const std::uint64_t paged = paged_.references(entry);
   std::uint64_t references = 0, may_be_paged = 0;
   UnpagedSlots unpaged(entry);
-  PagedSlots in_pages(entry, cleaned_);
+  PagedSlots in_pages(entry, cleaned_, cleaned_pages_);
   slots = 0;
   auto trimmed = trim_entry(data, [&](Slot slot, std::span<const QueueId> queues) {
     ++slots;

@@ -11,9 +11,11 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/queue_group/cleaner/slot_filter.h"
@@ -53,9 +55,10 @@ class EntryTrimmer final : public storage::RecordTrimmer {
 
   void count_paged(std::string_view page);
 
-  QueueState state_;                     // without the rows of pages
-  queue::LiveEntries paged_;             // the references that those rows hold
-  SlotFilter cleaned_;                   // the rows of the pages that the cleaner has written
+  QueueState state_;          // without the rows of pages
+  queue::LiveEntries paged_;  // the references that those rows hold
+  SlotFilter cleaned_;        // the rows of the pages that the cleaner has written
+  std::set<std::pair<QueueId, Ordinal>> cleaned_pages_;  // by their first offsets
   std::vector<MessageId> dead_letters_;  // sorted; one per queue that dead-lettered the message
   std::uint64_t sampled_ = 0;            // number of entries sampled
   std::uint64_t slots_ = 0;              // total slots in the sampled entries

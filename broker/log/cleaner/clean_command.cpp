@@ -37,6 +37,7 @@ std::string CleaningPlan::encode() const {
   ByteWriter out;
   for (const std::uint64_t* value : plan_fields(*this))
     out.varint(*value);
+  out.boolean(drops_markers);
   return out.take();
 }
 
@@ -45,6 +46,7 @@ std::optional<CleaningPlan> CleaningPlan::decode(std::string_view bytes) {
   CleaningPlan plan;
   for (std::uint64_t* value : plan_fields(plan))
     *value = in.varint();
+  plan.drops_markers = in.boolean();
   return in.ok() && in.at_end() ? std::optional(plan) : std::nullopt;
 }
 

@@ -22,8 +22,9 @@ struct CleaningPlan {
   // The records whose keys are mapped. It begins where the previous pass has ended, and is empty if
   // only tombstones are due.
   OffsetRange dirty;
-  Stamp arrived_by;     // the mapping ends before a row that has arrived later
-  OffsetRange expired;  // has all tombstones that are removed; there is none before it
+  Stamp arrived_by;            // the mapping ends before a row that has arrived later
+  OffsetRange expired;         // has all tombstones that are removed; there is none before it
+  bool drops_markers = false;  // otherwise they stay as long as tombstones
 
   std::string encode() const;
   static std::optional<CleaningPlan> decode(std::string_view bytes);  // nothing if malformed

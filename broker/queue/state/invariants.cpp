@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "broker/log/transactions/transaction_payloads.h"
+
 namespace warren::queue {
 
 namespace {
@@ -88,6 +90,25 @@ std::string broken_in_tail(const QueueRecord& record, References& references,
   return {};
 }
 
+std::string broken_in_stream_transactions(const Machine& machine, const QueueRecord& record) {
+  const log::SequencedProducers& producers = machine.sequenced_producers();
+  std::size_t open = 0;
+  for (auto at = producers.describe(record.id, 0, {}); at && at->producer_id <= INT64_MAX;
+       at = producers.describe(record.id, at->producer_id + 1, {})) {
+    if (!producers.is_open(record.id, at->producer_id)) continue;
+    ++open;
+    const log::OpenTransaction* transaction = record.transactions->find(at->producer_id);
+    if (transaction == nullptr || transaction->id.epoch != at->epoch)
+      return fmt::format("stream {}: producer {} lacks its transaction", record.id,
+                         at->producer_id);
+  }
+  if (open != record.transactions->by_producer().size())
+    return fmt::format("stream {}: a transaction lacks its producer", record.id);
+  if (!record.transactions->aborts().empty() && !machine.next_due())
+    return fmt::format("stream {}: its abort is not scheduled", record.id);
+  return {};
+}
+
 std::string broken_in_record(const Machine& machine, const QueueRecord& record) {
   if (machine.queues().was_removed(record.id)) return fmt::format("queue {} is removed", record.id);
   std::string broken;
@@ -117,7 +138,7 @@ std::string broken_in_record(const Machine& machine, const QueueRecord& record) 
       if (!record.messages.find(ordinal))
         return fmt::format("queue {}: ordinal {} is the newest of a key, and not there", record.id,
                            ordinal);
-  return {};
+  return broken_in_stream_transactions(machine, record);
 }
 
 std::string broken_in_entries(const Machine& machine, const References& references) {

@@ -27,6 +27,7 @@ std::uint64_t min_lag_of(const Retention& settings, const CleanerTimes& times) {
 struct DirtyBytes {
   Stamp arrived_by;
   std::uint64_t ready = 0, young = 0;
+  std::uint64_t unstable = 0;  // from the oldest open transaction on
   Stamp oldest_young{UINT64_MAX};
 
   void add(std::uint64_t bytes, Stamp arrived) {
@@ -35,11 +36,19 @@ struct DirtyBytes {
   }
 };
 
+Ordinal cleanable_end(const QueueRecord& record) {
+  return record.transactions->first_unstable().value_or(Ordinal(UINT64_MAX));
+}
+
 DirtyBytes measure_dirty_bytes(const QueueRecord& record, Stamp arrived_by) {
-  const Ordinal from = record.cleaning->cleaned_to;
+  const Ordinal from = record.cleaning->cleaned_to, end = cleanable_end(record);
   DirtyBytes dirty{arrived_by};
   const auto add_row = [&](const log::Row& row) {
-    if (row.end() > from) dirty.add(std::uint64_t{row.size} + row.properties, row.arrived);
+    const std::uint64_t bytes = std::uint64_t{row.size} + row.properties;
+    if (row.offset >= end)
+      dirty.unstable += bytes;
+    else if (row.end() > from)
+      dirty.add(bytes, row.arrived);
     return true;
   };
   if (const MessageList& listed = record.messages.top().messages; listed.first(from))
@@ -53,7 +62,10 @@ DirtyBytes measure_dirty_bytes(const QueueRecord& record, Stamp arrived_by) {
     const std::uint64_t bytes = summary.totals.body_bytes + summary.totals.property_bytes;
     const std::uint64_t offsets = summary.end.value - summary.first.value;
     const std::uint64_t clean_offsets = std::max(from, summary.first).value - summary.first.value;
-    dirty.add(bytes - (bytes / offsets * clean_offsets), summary.last_arrived);
+    if (summary.first >= end)
+      dirty.unstable += bytes;
+    else
+      dirty.add(bytes - (bytes / offsets * clean_offsets), summary.last_arrived);
   }
   return dirty;
 }
@@ -84,7 +96,7 @@ bool is_dirty_enough(const QueueRecord& record, const log::CleaningPlan& plan, s
     check_by(schedule,
              saturating_after(dirty.oldest_young, plan.now.value - plan.arrived_by.value));
   const std::uint64_t all = record.messages.octets() + record.messages.property_bytes();
-  const std::uint64_t old_enough = all - std::min(all, dirty.young);
+  const std::uint64_t old_enough = all - std::min(all, dirty.young + dirty.unstable);
   return dirty.ready > 0 &&
          (dirty.ready >= room || dirty.ready * 1000 >= old_enough * settings.dirty_permille);
 }
@@ -126,11 +138,13 @@ CleaningSchedule schedule_cleaning(const QueueRecord& record, const CleanerTimes
                          .stream_end = last->end(),
                          .dirty = {state.cleaned_to, state.cleaned_to},
                          .arrived_by = ago(min_lag_ms),
-                         .expired = expired_tombstones(record, last->offset, now, schedule)};
+                         .expired = expired_tombstones(record, last->offset, now, schedule),
+                         .drops_markers = max_bytes.has_value()};
+  const Ordinal end = std::min(last->end(), cleanable_end(record));
   if (state.goal > state.cleaned_to)
     plan.dirty.end = state.goal;
-  else if (last->end() > state.cleaned_to && is_dirty_enough(record, plan, room, schedule))
-    plan.dirty.end = last->end();
+  else if (end > state.cleaned_to && is_dirty_enough(record, plan, room, schedule))
+    plan.dirty.end = end;
   if (!plan.dirty.empty() || !plan.expired.empty()) schedule.plan = plan;
   return schedule;
 }

@@ -28,6 +28,8 @@ std::optional<log::ListedProducer> next_listed_producer(const log::ProducerQuery
     from = open->first;
   }
   auto listed = producers.describe(record.id, from, now);
+  // Only a damaged backup has such an id, after which the position would wrap.
+  if (listed && listed->producer_id > INT64_MAX) return std::nullopt;
   if (const auto* open = listed ? record.transactions->find(listed->producer_id) : nullptr) {
     listed->open = *open;
     listed->open_ms = now.value - std::min(now, open->opened).value;

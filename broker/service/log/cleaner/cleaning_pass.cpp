@@ -90,6 +90,13 @@ Result<void> CleaningPass::map_rows(std::span<const StoredRow> rows) {
 
 // The mapping may end inside a row, so a batch can have more keys than the map.
 Result<void> CleaningPass::map_row(const StoredRow& stored) {
+  if (stored.row.kind != log::RowKind::records) {
+    if (keeps_whole(stored.row))
+      note_tombstone(stored.row.offset);
+    else
+      has_obsolete_rows_ = true;
+    return {};
+  }
   std::string buffer;
   return records::for_each_key(
       row_view_of(stored, buffer), [&](const records::KeyedRecord& record) {
@@ -99,14 +106,18 @@ Result<void> CleaningPass::map_row(const StoredRow& stored) {
           progress_.cleaned_to = offset;
           progress_.goal = plan_.dirty.end;
         } else if (record.is_tombstone) {
-          log::OffsetRange& tombstones = progress_.tombstones;
-          tombstones = {tombstones.empty() ? offset : tombstones.first, offset.next()};
+          note_tombstone(offset);
         }
       });
 }
 
+void CleaningPass::note_tombstone(Ordinal offset) {
+  log::OffsetRange& tombstones = progress_.tombstones;
+  tombstones = {tombstones.empty() ? offset : tombstones.first, offset.next()};
+}
+
 void CleaningPass::begin_sweep() {
-  if (keys_ && keys_->empty()) drop_map();
+  if (keys_ && keys_->empty() && !has_obsolete_rows_) drop_map();
   next_ = keys_ ? Ordinal() : plan_.expired.first;
   sweep_end_ = keys_ ? progress_.cleaned_to : plan_.expired.end;
   stage_ = next_ < sweep_end_ ? Stage::sweeping : Stage::finishing;
@@ -126,6 +137,12 @@ Result<void> CleaningPass::sweep_rows(std::span<const StoredRow> rows, bool is_l
   return {};
 }
 
+bool CleaningPass::keeps_whole(const log::Row& row) const {
+  if (row.end() >= plan_.stream_end) return true;
+  return row.kind == log::RowKind::marker && !plan_.drops_markers &&
+         row.offset >= plan_.expired.end;
+}
+
 // An expired tombstone was cleaned by an earlier pass, so its key has no older record.
 bool CleaningPass::keeps(const log::Row& row, const records::KeyedRecord& record) const {
   if (!record.key) return true;
@@ -136,6 +153,10 @@ bool CleaningPass::keeps(const log::Row& row, const records::KeyedRecord& record
 
 Result<void> CleaningPass::sweep_row(const StoredRow& stored, bool is_low_on_disk) {
   const log::Row& row = stored.row;
+  if (row.kind != log::RowKind::records) {
+    if (!keeps_whole(row)) pending_.command.edits.push_back({{row.offset, row.end()}, row.id});
+    return {};
+  }
   const auto keep = [&](const records::KeyedRecord& record) { return keeps(row, record); };
   std::string buffer;
   const records::RowView view = row_view_of(stored, buffer);

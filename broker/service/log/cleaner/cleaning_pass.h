@@ -36,6 +36,8 @@ class CleaningPass {
 
   // Where the next read begins.
   Ordinal next() const { return next_; }
+  // The rows below this offset must come from a replica on which they are stable.
+  Ordinal end() const { return plan_.dirty.end; }
   // Takes the result of that read, which is empty at the end of the stream. Only batches need their
   // parts. While the disk is low, a batch that would keep more than half of its size is left alone,
   // and the last command then has no progress. Error: a batch is damaged. REQUIRES: no command is
@@ -54,9 +56,12 @@ class CleaningPass {
   void drop_map();
   Result<void> map_rows(std::span<const StoredRow> rows);
   Result<void> map_row(const StoredRow& row);
+  void note_tombstone(Ordinal offset);
   void begin_sweep();
   Result<void> sweep_rows(std::span<const StoredRow> rows, bool is_low_on_disk);
   Result<void> sweep_row(const StoredRow& row, bool is_low_on_disk);
+  // For a marker or an aborted row.
+  bool keeps_whole(const log::Row& row) const;
   bool keeps(const log::Row& row, const records::KeyedRecord& record) const;
 
   const log::CleaningPlan plan_;
@@ -67,7 +72,8 @@ class CleaningPass {
   Charge map_memory_;
   log::CleaningProgress progress_;  // while mapping, `cleaned_to` is where that ends
   CleanedRows pending_;
-  std::size_t pending_rows_ = 0;  // swept since the first pending edit
+  std::size_t pending_rows_ = 0;    // swept since the first pending edit
+  bool has_obsolete_rows_ = false;  // which need a sweep even if no key was mapped
   bool has_skipped_ = false;
 };
 

@@ -36,7 +36,7 @@ class CleanerInbox final : public PartWorker {
 };
 
 bool is_batch_in_parts(const LogItem& item) {
-  return !item.parts.empty() && item.content.is_batch();
+  return !item.parts.empty() && item.content.is_batch() && item.row.kind == log::RowKind::records;
 }
 
 }  // namespace
@@ -130,7 +130,8 @@ void LogCleaner::advance() {
                    .from = job_->pass->next(),
                    .max_bytes = config_.read_bytes,
                    .waits = false,
-                   .obeys_pause = false},
+                   .obeys_pause = false,
+                   .isolation = queue_group::Isolation::uncommitted},
                   job_->guard.guard(std::bind_front(&LogCleaner::on_page, this)));
 }
 
@@ -138,6 +139,8 @@ void LogCleaner::advance() {
 void LogCleaner::on_page(Result<LogPage> page) {
   if (!page)
     return page.error().code == ReplyCode::not_found ? end_job() : fail_job(page.error().text);
+  if (page->stable() < std::min(page->end, job_->pass->end()))
+    return fail_job("the replica that was read has not yet applied the end of a transaction");
   if (!page->items.empty() && is_batch_in_parts(page->items.front()))
     return read_parts(std::move(page->items.front()), {});
   std::vector<StoredRow> rows;
