@@ -3,6 +3,7 @@
 // rows carry no field names. Pure: any thread.
 #pragma once
 
+#include <algorithm>
 #include <boost/pfr.hpp>
 #include <optional>
 #include <string>
@@ -79,10 +80,17 @@ void get(ByteReader& in, T& value, Form form) {
 
 }  // namespace row_codec
 
+// The rows' `extension` fields follow all rows, but only if one of them is set. Older nodes cannot
+// read that, so it is only for values that cannot exist at their feature level.
 template <typename Row>
 std::string encode_rows(const std::vector<Row>& rows, Form form = Form::released) {
   ByteWriter out;
   row_codec::put(out, rows, form);
+  if constexpr (requires(Row row) { row.extension.unsent; }) {
+    if (std::ranges::any_of(rows, [](const Row& row) { return row.extension.unsent.has_value(); }))
+      for (const Row& row : rows)
+        row_codec::put(out, row.extension.unsent, form);
+  }
   return out.take();
 }
 
@@ -92,6 +100,11 @@ std::vector<Row> decode_rows(std::string_view octets, Form form = Form::released
   ByteReader in(octets);
   std::vector<Row> rows;
   row_codec::get(in, rows, form);
+  if constexpr (requires(Row row) { row.extension.unsent; }) {
+    if (!in.at_end())
+      for (Row& row : rows)
+        row_codec::get(in, row.extension.unsent, form);
+  }
   if (!in.ok() || !in.at_end()) rows.clear();
   return rows;
 }

@@ -21,6 +21,12 @@ constexpr Milliseconds log_answer_time{5000};
 // The replica does not learn that the other node has lost interest.
 constexpr Milliseconds longest_remote_wait{10'000};
 
+queue_group::Isolation decode_isolation(std::uint32_t number) {
+  using queue_group::Isolation;
+  return number <= std::to_underlying(Isolation::uncommitted) ? static_cast<Isolation>(number)
+                                                              : Isolation::committed;
+}
+
 void encode_log_survey(const LogSurvey& survey, proto::LogSurvey& out) {
   for (const queue_group::SurveyedStream& asked : survey.streams) {
     proto::LogSurvey::Stream& added = *out.add_streams();
@@ -28,19 +34,22 @@ void encode_log_survey(const LogSurvey& survey, proto::LogSurvey& out) {
     added.set_from(asked.from.value);
     added.set_max_bytes(asked.max_bytes);
     added.set_seen_end(asked.seen_end.value);
+    added.set_seen_unstable(asked.seen_unstable);
   }
   out.set_max_bytes(survey.max_bytes);
   out.set_is_confirmed(survey.is_confirmed);
   out.set_finds_times(survey.finds_times);
+  out.set_isolation(std::to_underlying(survey.isolation));
 }
 
 // The query has the time to wait.
 LogSurvey decode_log_survey(const proto::LogSurvey& in, GroupId group) {
   LogSurvey survey{group, {}, in.max_bytes(), in.is_confirmed(), in.finds_times()};
+  survey.isolation = decode_isolation(in.isolation());
   survey.streams.reserve(static_cast<std::size_t>(in.streams_size()));
   for (const proto::LogSurvey::Stream& asked : in.streams())
     survey.streams.push_back({QueueId(asked.stream()), Ordinal(asked.from()), asked.max_bytes(),
-                              Ordinal(asked.seen_end())});
+                              Ordinal(asked.seen_end()), asked.seen_unstable()});
   return survey;
 }
 
@@ -55,6 +64,7 @@ void encode_log_extent(const LogExtent& extent, proto::LogExtent& out) {
   out.set_is_paused(extent.is_paused);
   out.set_is_deleted(extent.is_deleted);
   out.set_is_compacted(extent.is_compacted);
+  out.set_unstable(extent.unstable);
 }
 
 LogExtent decode_log_extent(const proto::LogExtent& in) {
@@ -68,7 +78,8 @@ LogExtent decode_log_extent(const proto::LogExtent& in) {
           static_cast<queue_group::Backlog>(std::min(in.backlog(), last_backlog)),
           in.is_paused(),
           in.is_deleted(),
-          in.is_compacted()};
+          in.is_compacted(),
+          in.unstable()};
 }
 
 proto::LogQuery encode_log_query(const ReplicaQuery& query) {
@@ -87,6 +98,7 @@ proto::LogQuery encode_log_query(const ReplicaQuery& query) {
   out.set_timestamp_ms(query.timestamp_ms);
   out.set_wait_ms(static_cast<std::uint32_t>(query.wait / Milliseconds(1)));
   if (query.read.from_time_ms) out.set_from_time_ms(*query.read.from_time_ms);
+  out.set_isolation(std::to_underlying(query.read.isolation));
   if (query.survey) encode_log_survey(*query.survey, *out.mutable_survey());
   return out;
 }
@@ -103,6 +115,7 @@ std::optional<ReplicaQuery> decode_log_query(const proto::LogQuery& in) {
   query.timestamp_ms = in.timestamp_ms();
   query.wait = std::min(Milliseconds(in.wait_ms()), longest_remote_wait);
   if (in.has_from_time_ms()) query.read.from_time_ms = in.from_time_ms();
+  query.read.isolation = decode_isolation(in.isolation());
   if (query.question == queue_group::LogQuestion::survey)
     query.survey = std::make_shared<const LogSurvey>(decode_log_survey(in.survey(), query.group));
   return query;
@@ -118,6 +131,7 @@ void encode_log_item(const LogItem& item, proto::LogRow& out) {
   out.set_timestamp_ms(item.row.timestamp_ms);
   out.set_arrived_ms(item.row.arrived.value);
   out.set_removed(item.row.removed);
+  out.set_kind(std::to_underlying(item.row.kind));
   const queue::Content& content = item.content;
   if (!content.exchange.empty()) *out.mutable_exchange() = content.exchange;
   if (!content.routing_key.empty()) *out.mutable_routing_key() = content.routing_key;
@@ -145,6 +159,7 @@ LogItem decode_log_item(const proto::LogRow& in, const std::shared_ptr<const voi
               in.timestamp_ms(),
               Stamp(in.arrived_ms()),
               in.removed()};
+  item.row.kind = static_cast<log::RowKind>(in.kind());
   item.content = {owner,     in.exchange(),    in.routing_key(), in.properties(),
                   in.body(), in.dead_letter(), in.has_bcc(),     in.native()};
   for (const proto::LogPart& part : in.parts())
@@ -162,9 +177,11 @@ proto::LogAnswer encode_log_answer(const ReplicaAnswer& answer) {
   out.set_first(answer.page.first.value);
   out.set_end(answer.page.end.value);
   out.set_group(answer.page.group.value);
+  out.set_unstable(answer.page.unstable);
   out.set_bounds_first(answer.bounds.first.value);
   out.set_bounds_last_row(answer.bounds.last_row.value);
   out.set_bounds_end(answer.bounds.end.value);
+  out.set_bounds_unstable(answer.bounds.unstable);
   out.set_offset(answer.offset.value);
   out.set_term(answer.replicas.term.value);
   for (const NodeId member : answer.replicas.members)
@@ -181,11 +198,12 @@ ReplicaAnswer decode_log_answer(proto::LogAnswer received) {
   ReplicaAnswer answer{static_cast<queue_group::ReplicaVerdict>(in.verdict()), NodeId(in.leader())};
   answer.page = {
       {}, Ordinal(in.next()), Ordinal(in.first()), Ordinal(in.end()), GroupId(in.group())};
+  answer.page.unstable = in.unstable();
   answer.page.items.reserve(static_cast<std::size_t>(in.rows_size()));
   for (const proto::LogRow& row : in.rows())
     answer.page.items.push_back(decode_log_item(row, owner));
   answer.bounds = {Ordinal(in.bounds_first()), Ordinal(in.bounds_last_row()),
-                   Ordinal(in.bounds_end())};
+                   Ordinal(in.bounds_end()), in.bounds_unstable()};
   answer.offset = Ordinal(in.offset());
   answer.replicas = {answer.leader, Term(in.term()), {}};
   for (const std::uint32_t member : in.members())

@@ -9,7 +9,8 @@
 namespace warren::inspect {
 
 std::uint64_t LogState::lag_from(std::uint64_t next) const {
-  return end - std::min(end, std::max(next, first));
+  const std::uint64_t last = committed().end;
+  return last - std::min(last, std::max(next, first));
 }
 
 ConsumerLag LogState::lag_of(const LogPosition& position) const {

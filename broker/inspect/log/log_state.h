@@ -59,6 +59,12 @@ struct LogLag {
   bool is_tracked = false;         // of an offset
 };
 
+// Where committed reads end, if Kafka's transactions make that differ from the stream's end.
+struct CommittedBounds {
+  std::uint64_t end = 0;     // after the last committed record
+  std::uint64_t stable = 0;  // where the oldest open transaction begins, or else the stream's end
+};
+
 struct LogState {
   QueueId stream;
   std::string node;  // that has this replica
@@ -69,12 +75,15 @@ struct LogState {
   std::vector<LogOffset> offsets;  // see LogDetail for these three
   std::vector<Publisher> writers;
   std::vector<LogGroup> groups;
+  Unsent<std::optional<CommittedBounds>> extension{};  // see encode_rows()
   // The asking node adds the rest.
   std::string vhost, queue;
   std::uint64_t behind_at = 0;  // the lag from which a consumer counts as behind; 0: never
   std::vector<LogReader> readers;
 
-  // The records from `next` on that the stream still has. Gaps in its offsets count as records.
+  CommittedBounds committed() const { return extension.unsent.value_or(CommittedBounds{end, end}); }
+  // The committed records from `next` on that the stream still has. Gaps before the last of them
+  // count as records.
   std::uint64_t lag_from(std::uint64_t next) const;
   // A consumer that waits for its turn has no lag.
   ConsumerLag lag_of(const LogPosition& position) const;

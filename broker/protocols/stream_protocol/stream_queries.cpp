@@ -66,7 +66,8 @@ Result<void> StreamQueries::run(const StreamStats& command) {
     --waiting_;
     if (!bounds) return context_.output.send(StreamStatsResponse{id, code_of(bounds.error())});
     const auto chunk_id = [&](Ordinal offset) {
-      return bounds->empty() ? std::int64_t{-1} : static_cast<std::int64_t>(offset.value);
+      const bool has_no_chunk = bounds->empty() || bounds->last_row == bounds->stable();
+      return has_no_chunk ? std::int64_t{-1} : static_cast<std::int64_t>(offset.value);
     };
     context_.output.send(StreamStatsResponse{id,
                                              Code::ok,

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "broker/queue/stream/committed_rows.h"
+
 namespace warren::queue {
 
 namespace {
@@ -24,7 +26,11 @@ class ScanLister {
       record_.delayed.for_each_from(
           first_delayed(), [this](const DelayedMessage& message) { return add_delayed(message); });
     const Ordinal from = cursor_.from.section == Section::queued ? cursor_.from.ordinal : Ordinal();
-    if (!listing_.next)
+    if (record_.uses_log()) listing_.total -= unstable_records(record_);
+    if (listing_.next) return std::move(listing_);
+    if (record_.uses_log())
+      list_committed(from);
+    else
       record_.messages.for_each_from(from, [this](const Message& one) { return add_queued(one); });
     return std::move(listing_);
   }
@@ -53,6 +59,12 @@ class ScanLister {
   using Section = ScanPosition::Section;
 
   DelayedTraits::Key first_delayed() const { return {cursor_.from.due, cursor_.from.message}; }
+
+  void list_committed(Ordinal from) {
+    const auto next = for_each_committed_row(
+        record_, from, [this](const log::Row& row) { return add_queued(message_of(row)); });
+    if (next) listing_.next = {Section::queued, Stamp(), *next, MessageId()};
+  }
 
   bool add_delayed(const DelayedMessage& message) {
     return add({{Section::delayed, message.due, Ordinal(), message.id},

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "broker/queue/dispatch/dispatch_context.h"
-#include "broker/queue/stream/stream_rows.h"
+#include "broker/queue/stream/committed_rows.h"
 
 namespace warren::queue {
 
@@ -29,7 +29,7 @@ std::optional<LinkStatus> status_of_puller(const DispatchQueue& queue, const Que
   if (record.settings->is_paused()) return LinkStatus{.at_end = true};
   if (drain && queue.stopped()) return std::nullopt;
   if (!queue.consumers.may_be_served(state)) return LinkStatus{.at_end = !queue.stopped()};
-  const auto last = last_row(record);
+  const auto last = last_committed_row(record);
   return LinkStatus{.end = last ? last->end() : Ordinal()};
 }
 

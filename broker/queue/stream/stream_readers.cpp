@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "broker/queue/dispatch/dispatch_context.h"
+#include "broker/queue/stream/committed_rows.h"
 #include "broker/queue/stream/stream_rows.h"
 
 namespace warren::queue {
@@ -16,18 +17,18 @@ constexpr std::size_t skips_per_notice = 256;
 constexpr Ordinal last_offset = first_of(LevelNumber(1)).previous();
 
 Ordinal starting_point(const QueueRecord& record, const StreamReading& reading) {
-  const Ordinal end = record.messages.next(only_level);
+  const Ordinal end = stable_offset(record);
   switch (reading.from) {
     case StreamPoint::first:
       return Ordinal(0);
     case StreamPoint::last:
-      return last_row(record).value_or(log::Row{.offset = end}).offset;
+      return last_committed_row(record).value_or(log::Row{.offset = end}).offset;
     case StreamPoint::next:
       return end;
     case StreamPoint::offset:
       return Ordinal(std::min(reading.at, last_offset.value));
     case StreamPoint::time:
-      return offset_at_time(record, reading.at);
+      return std::min(offset_at_time(record, reading.at), end);
   }
   return end;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/queue/stream/committed_rows.h"
 #include "broker/queue/stream/start_in_page.h"
 #include "broker/queue_group/annotated_content.h"
 #include "broker/queue_group/regrouping/replaced_row.h"
@@ -18,6 +19,19 @@ std::vector<queue::Message> messages_from(const queue::MessageLevels& messages, 
   for (auto level = messages.level_from(queue::level_of(from).value); level && found.size() < limit;
        level = messages.level_from(level->value + 1u))
     messages.read(std::max(from, queue::first_of(*level)), limit - found.size(), found);
+  return found;
+}
+
+// The same for a log. It lowers `next` if it stops within a long gap.
+std::vector<queue::Message> committed_messages_from(const queue::QueueRecord& record, Ordinal from,
+                                                    std::size_t limit, Ordinal& next) {
+  std::vector<queue::Message> found;
+  const auto add = [&](const log::Row& row) {
+    found.push_back(queue::message_of(row));
+    return found.size() < limit;
+  };
+  from = std::max(from, queue::first_offset(record));
+  next = std::min(next, queue::for_each_committed_row(record, from, add).value_or(next));
   return found;
 }
 
@@ -37,15 +51,16 @@ void Browser::read_page(const Requester& requester, const queue::QueueRecord& re
   const LeaderConfig& config = group_.config;
   Page& page = pages_.emplace_back(requester);
   queue::BrowsedPage& response = page.response.page;
-  response.next = response.end = end_of(record.messages);
+  response.next = response.end =
+      record.uses_log() ? queue::committed_end(record) : end_of(record.messages);
   std::size_t bytes = 0, entries = 0;
   EntryIndex last;
   page.is_indexed = record.index != nullptr;
-  const Ordinal from =
-      record.uses_log() ? std::max(request.from, queue::first_offset(record)) : request.from;
+  const std::size_t limit = config.page_messages + 1;
   const std::vector<queue::Message> messages =
-      record.index ? search_index(record, request, response.next)
-                   : messages_from(record.messages, from, config.page_messages + 1);
+      record.index        ? search_index(record, request, response.next)
+      : record.uses_log() ? committed_messages_from(record, request.from, limit, response.next)
+                          : messages_from(record.messages, request.from, limit);
   for (const queue::Message& message : messages) {
     if (std::exchange(last, message.id.entry) != message.id.entry) ++entries;
     bytes += message.octets() + group_.machine().annotations().find(record.id, message.id).size();

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/queue/stream/committed_rows.h"
 #include "broker/queue/stream/stream_readers.h"
 #include "broker/queue_group/moves/leader_moves.h"
 
@@ -129,7 +130,11 @@ bool Requests::serve(const CountsRequest& request, Waiting& one, BootTime now) {
     return without_queue(one, request.catalog_index, request.queue,
                          CountsReply{{.queue = request.queue}});
   if (request.awaits_pause && !is_pause_in_effect(request, now)) return false;
-  const CountsReply response{by_.dispatcher.counts(request.queue)};
+  queue::QueueCounts counts = by_.dispatcher.counts(request.queue);
+  // A client, such as a shovel, may wait for this many messages, so none of them may be aborted.
+  if (const queue::QueueRecord& record = *machine_.find(request.queue); record.stream)
+    counts.ready -= queue::unstable_records(record);
+  const CountsReply response{counts};
   if (!request.awaits_pause) by_.dispatcher.on_declared(request.queue, now);
   return reply(one, response);
 }

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/queue/stream/committed_rows.h"
 #include "broker/queue/stream/stream_rows.h"
+#include "broker/queue_group/reads/visible_rows.h"
 
 namespace warren::queue_group {
 
@@ -33,12 +35,16 @@ std::vector<LogItem> plan_page(const queue::Machine& machine, const queue::Queue
                                const LogRead& request,
                                const std::function<bool(EntryIndex)>& admits) {
   std::vector<LogItem> items;
-  if (request.from >= record.messages.top().next) return items;
+  const VisibleRows visible(record, request.isolation);
+  if (request.from >= visible.end()) return items;
   LogRead limited = request;
   limited.max_bytes = std::min<std::uint32_t>(request.max_bytes, max_page_bytes);
   PageLimit limit(limited);
   EntryIndex entry;
+  std::size_t hidden = 0;
   for_each_requested_row(record, request, [&](const log::Row& row) {
+    if (row.end() > visible.end()) return false;
+    if (visible.hides(row)) return ++hidden < queue::max_hidden_rows;
     if (!limit.take(row)) return false;
     if (std::exchange(entry, row.id.entry) != row.id.entry && !admits(entry)) return false;
     LogItem& item = items.emplace_back();
@@ -52,9 +58,9 @@ std::vector<LogItem> plan_page(const queue::Machine& machine, const queue::Queue
 LogBounds bounds_of(const queue::QueueRecord* record) {
   if (record == nullptr) return {};
   const Ordinal end = record->messages.top().next;
-  const auto last = queue::last_row(*record);
-  const Ordinal first = queue::first_offset(*record);
-  return {first, last ? std::max(first, last->offset) : end, end};
+  const auto last = queue::last_committed_row(*record);
+  const Ordinal first = queue::first_offset(*record), stable = queue::stable_offset(*record);
+  return {first, last ? std::max(first, last->offset) : stable, end, end.value - stable.value};
 }
 
 }  // namespace warren::queue_group

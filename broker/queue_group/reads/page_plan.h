@@ -16,12 +16,14 @@ inline constexpr std::size_t max_page_rows = 1024;
 
 // Returns the items without their contents. `admits` is asked once for each run of rows in one log
 // entry, and ends the page by returning false. The page also ends before a page of the index that
-// is not in memory. REQUIRES: record.stream.
+// is not in memory, and after many hidden rows: see VisibleRows::skip_hidden(). REQUIRES:
+// record.stream.
 std::vector<LogItem> plan_page(const queue::Machine& machine, const queue::QueueRecord& record,
                                const LogRead& request,
                                const std::function<bool(EntryIndex)>& admits);
 
-// `record` is null for a stream that has never been used.
+// `record` is null for a stream that has never been used. Unlike plan_page(), it may read the disk,
+// as queue::last_committed_row() does.
 LogBounds bounds_of(const queue::QueueRecord* record);
 
 }  // namespace warren::queue_group

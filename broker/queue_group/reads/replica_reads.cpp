@@ -6,6 +6,7 @@
 #include "broker/queue/stream/stream_rows.h"
 #include "broker/queue_group/reads/page_plan.h"
 #include "broker/queue_group/reads/stream_extents.h"
+#include "broker/queue_group/reads/visible_rows.h"
 
 namespace warren::queue_group {
 
@@ -148,7 +149,7 @@ void ReplicaReads::begin(JobAt job, BootTime now, std::size_t& left) {
   const queue::QueueRecord* record = stream_of(*job);
   if (record == nullptr || (query.read.obeys_pause && record->settings->is_paused()))
     return at_end(job, now);
-  skip_to_time(*job);
+  skip_unwanted_rows(*job);
   bool meets_old_entry = false;
   PendingPage page(plan_page(machine(), *record, query.read,
                              [&](EntryIndex entry) {
@@ -181,11 +182,14 @@ void ReplicaReads::survey(JobAt job, BootTime now, std::size_t& left) {
   answer(ready_, job, {.verdict = ReplicaVerdict::answered, .extents = std::move(result.extents)});
 }
 
-// The job keeps its progress, so a search continues after each page of the index that it loads.
-void ReplicaReads::skip_to_time(Job& job) const {
+// The job keeps its progress, so it continues after each page of the index that it loads, and after
+// each wait.
+void ReplicaReads::skip_unwanted_rows(Job& job) const {
   LogRead& read = job.query.read;
-  const queue::QueueRecord* record = read.from_time_ms ? stream_of(job) : nullptr;
-  if (record != nullptr) read.from = skip_earlier_rows(*record, read.from, *read.from_time_ms);
+  const queue::QueueRecord* record = stream_of(job);
+  if (record == nullptr || job.query.question != LogQuestion::read) return;
+  read.from = read.from_time_ms ? skip_earlier_rows(*record, read.from, *read.from_time_ms)
+                                : VisibleRows(*record, read.isolation).skip_hidden(read.from);
 }
 
 // Only the leader can tell a read that does not wait that there is nothing.
@@ -211,9 +215,10 @@ void ReplicaReads::answer_as_leader(JobAt job) {
   const queue::QueueRecord* record = stream_of(*job);
   const raft::Status status = *groups_.status(id_);
   ReplicaAnswer found{ReplicaVerdict::answered, NodeId(status.leader.node)};
-  found.bounds = bounds_of(record);
+  if (job->query.question == LogQuestion::bounds) found.bounds = bounds_of(record);
   if (record != nullptr && job->query.question == LogQuestion::time)
-    found.offset = queue::offset_at_time(*record, job->query.timestamp_ms);
+    found.offset = std::min(queue::offset_at_time(*record, job->query.timestamp_ms),
+                            queue::stable_offset(*record));
   found.replicas = {found.leader, Term(status.term.value), {found.leader}};
   for (const raft::MemberId& voter : status.configuration.voters)
     if (!std::ranges::count(found.replicas.members, NodeId(voter.node)))
@@ -231,12 +236,15 @@ ReplicaAnswer ReplicaReads::page_answer(const Job& job, std::vector<LogItem> ite
   if (record != nullptr) {
     page.first = queue::first_offset(*record);
     page.end = record->messages.top().next;
+    page.unstable = page.end.value - queue::stable_offset(*record).value;
   }
   if (page.items.empty()) return found;
   // The tail of a compacted stream has rows that were replaced.
   if (record != nullptr && !record->uses_log())
     page.first = std::min(page.first, page.items.front().row.offset);
   page.next = page.items.back().row.end();
+  if (record != nullptr)
+    page.next = VisibleRows(*record, job.query.read.isolation).skip_hidden(page.next);
   return found;
 }
 
@@ -249,6 +257,8 @@ std::optional<Ordinal> ReplicaReads::missing_index_page(const Job& job) const {
     return std::nullopt;
   const Ordinal from = question == LogQuestion::time ? index->search_start(job.query.timestamp_ms)
                                                      : job.query.read.from;
+  if (question == LogQuestion::read && from >= VisibleRows(*record, job.query.read.isolation).end())
+    return std::nullopt;
   return index->missing_page(from) ? std::optional(from) : std::nullopt;
 }
 
@@ -292,7 +302,7 @@ void ReplicaReads::admit(JobAt job, BootTime now) {
   if (job->asker.has_left() || setting_.store.read_age() > replica_patience)
     return answer(queued_, job, {});
   const queue::QueueRecord* record = stream_of(*job);
-  skip_to_time(*job);
+  skip_unwanted_rows(*job);
   if (query.question == LogQuestion::part) {
     job->demanded = 1;
     job->load = loader_.want(query.part.entry);
@@ -313,7 +323,7 @@ void ReplicaReads::admit(JobAt job, BootTime now) {
 void ReplicaReads::finish(JobAt job, BootTime now) {
   if (job->query.question == LogQuestion::part) return finish_part(job);
   const queue::QueueRecord* record = stream_of(*job);
-  // If the cleaner has replaced the page of the index meanwhile, the job begins again.
+  // If the cleaner or an abort has replaced the page of the index meanwhile, the job begins again.
   if (const auto offset = job->load ? missing_index_page(*job) : std::nullopt)
     if (record->messages.log()->missing_page(*offset) == job->page_key)
       return finish_index_page(job, *offset, now);

@@ -81,7 +81,7 @@ class ReplicaReads final : private ReplicaWatcher {
   void finish_index_page(JobAt job, Ordinal offset, BootTime now);
 
   bool is_confirmed(const Job& job) const;
-  void skip_to_time(Job& job) const;
+  void skip_unwanted_rows(Job& job) const;
   std::optional<Ordinal> missing_index_page(const Job& job) const;
   std::vector<LogItem> plan_from_disk(const queue::QueueRecord& record, const LogRead& request,
                                       std::size_t& reads) const;

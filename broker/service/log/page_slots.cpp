@@ -44,7 +44,7 @@ bool PageSlots::Claim::may_keep(const LogPage& page, std::size_t requested_bytes
   }
   state_ = State::keeping;
   ++slots_.rows_[row_];
-  expects_oversized_ = page.next < page.end;
+  expects_oversized_ = page.next < page.stable();
   slots_.admit();
   return true;
 }

@@ -59,6 +59,12 @@ void limit_page(LogPage& page, const LogRead& request) {
   page.next = page.items.back().row.end();
 }
 
+// A committed read from this offset on would have had to wait.
+Ordinal known_end_of(const LogPage& page) {
+  if (page.items.empty() || page.next < page.stable()) return page.stable();
+  return page.items.back().row.end();
+}
+
 template <typename Value, typename Select>
 Done<queue_group::ReplicaAnswer> selecting(Done<Value> done, Select select) {
   return [done = std::move(done), select](Result<queue_group::ReplicaAnswer> answer) {
@@ -115,7 +121,7 @@ ReplicaLog::ReadKey ReplicaLog::key_of(const LogRead& read) {
   // Readers that have passed the offset from which they follow get the same rows.
   const auto follows_from =
       read.follows_from ? std::optional(std::max(*read.follows_from, read.from)) : std::nullopt;
-  return {read.stream, read.from, read.obeys_pause, follows_from};
+  return {read.stream, read.from, read.obeys_pause, follows_from, read.isolation};
 }
 
 // Other calls cannot share a query, because its answer may be older than they are.
@@ -289,7 +295,7 @@ void ReplicaLog::on_answer(CallId id, Answer answer) {
   Sources& sources = sources_[call.query.group];
   if (call.asked != replicas_.self()) {
     (call.query.reads_bodies() ? sources.reader : sources.leader) = call.asked;
-    if (call.query.waits()) remote_ends_[call.query.read.stream] = answer.page.end;
+    if (call.query.waits()) remote_ends_[call.query.read.stream] = known_end_of(answer.page);
   }
   if (std::exchange(call.is_probe, false)) wake_resting(sources, sources.resting.size(), false);
   if (is_paused(call)) {

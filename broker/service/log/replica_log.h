@@ -39,7 +39,7 @@ class ReplicaLog final : public Log {
  private:
   using Answer = queue_group::ReplicaAnswer;
   using CallId = Strong<struct LogCallIdTag, std::uint64_t>;
-  using ReadKey = std::tuple<QueueId, Ordinal, bool, std::optional<Ordinal>>;
+  using ReadKey = std::tuple<QueueId, Ordinal, bool, std::optional<Ordinal>, Isolation>;
 
   enum class Stage : std::uint8_t {
     asking,

@@ -9,6 +9,7 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/inspect/node/lane_rows.h"
+#include "broker/queue/stream/committed_rows.h"
 #include "broker/queue/stream/stream_rows.h"
 #include "broker/queue_group/log_consumers/log_consumer_part.h"
 
@@ -67,6 +68,8 @@ LogState log_state(cluster::Lane& lane, const catalog::QueueInfo& stream,
     // The oldest rows may still have records that were deleted.
     row.records = std::min<std::uint64_t>(record->messages.size(), row.end - row.first);
     row.bytes = record->messages.octets();
+    if (const Ordinal end = queue::committed_end(*record); end.value < row.end)
+      row.extension.unsent = {end.value, queue::stable_offset(*record).value};
   }
   if (detail == LogDetail::bounds || detail == LogDetail::replicas) return row;
   const auto& streams = queue_group::LogConsumerPart::streams_of(state);

@@ -190,7 +190,9 @@ awaitable<std::expected<ResetPlan, Response>> plan_group_reset(Context& context,
                "the leader of partition {} of topic '{}' does not answer; nothing was reset",
                one.partition, one.topic)}));
     std::uint64_t wanted = target.value;
-    if (is_time) wanted = one.offset < 0 ? state->end : static_cast<std::uint64_t>(one.offset);
+    if (is_time) wanted = one.offset < 0 ? UINT64_MAX : static_cast<std::uint64_t>(one.offset);
+    // At the end itself, the group would miss the first records of an open transaction.
+    if (wanted == UINT64_MAX) wanted = state->committed().stable;
     const std::uint64_t offset = std::clamp(wanted, state->first, state->end);
     one.offset = static_cast<std::int64_t>(offset);
     plan.rows.push_back(

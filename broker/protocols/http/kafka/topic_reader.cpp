@@ -86,6 +86,7 @@ KafkaClient::Answer<void> TopicReader::check_access(std::span<PartitionScan> par
 KafkaClient::Answer<void> TopicReader::narrow(std::span<PartitionScan> partitions,
                                               std::int64_t time) {
   kafka::ListOffsetsRequest question;
+  question.isolation_level = 1;  // read_committed
   question.topics.push_back({.name = topic_});
   for (const PartitionScan& one : partitions)
     if (one.error.empty())

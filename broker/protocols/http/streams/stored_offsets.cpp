@@ -42,7 +42,7 @@ awaitable<Result<Ordinal>> offset_of_point(service::Log& log, QueueId stream,
       [&](Done<service::LogBounds> done) { log.bounds(stream, std::move(done)); });
   if (!bounds) co_return std::unexpected(bounds.error());
   if (point == queue::StreamPoint::first) co_return bounds->first;
-  co_return point == queue::StreamPoint::last ? bounds->last_row : bounds->end;
+  co_return point == queue::StreamPoint::last ? bounds->last_row : bounds->stable();
 }
 
 }  // namespace

@@ -181,7 +181,7 @@ void ChunkReader::on_page(Result<service::LogPage> page, std::uint32_t page_byte
   group_ = page->group;
   if (!items.empty())
     committed_chunk_id_ =
-        items.back().row.end() >= page->end ? items.back().row.offset.value : page->end.value - 1;
+        page->next >= page->stable() ? items.back().row.offset.value : page->stable().value - 1;
   std::size_t bytes = 0;
   for (const service::LogItem& item : items)
     bytes += item.content.size();

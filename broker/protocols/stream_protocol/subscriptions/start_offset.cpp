@@ -11,7 +11,7 @@ namespace {
 Ordinal start_within(const service::LogBounds& bounds, OffsetSpec start) {
   if (start.type == OffsetType::first) return bounds.first;
   if (start.type == OffsetType::last) return bounds.last_row;
-  if (start.type != OffsetType::offset) return bounds.end;
+  if (start.type != OffsetType::offset) return bounds.stable();
   return std::clamp(Ordinal(start.value), bounds.first, bounds.end);
 }
 

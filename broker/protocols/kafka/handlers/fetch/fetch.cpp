@@ -1,5 +1,5 @@
-// Fetch. Leader epochs are not compared: every node returns the same committed records. Without
-// transactions, both isolation levels read up to the end.
+// Fetch. Leader epochs are not compared: every node returns the same records. A response for
+// read_committed omits aborted batches, so its list of aborted transactions is always empty.
 #include <cstddef>
 #include <memory>
 #include <set>

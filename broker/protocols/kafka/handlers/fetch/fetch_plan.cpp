@@ -34,7 +34,7 @@ bool has_backlog(const PartitionState& state) {
 
 bool has_final_gap(const PartitionState& state, Ordinal offset) {
   return is_deliverable(state) && state.extent->backlog == Backlog::none &&
-         offset < state.extent->end;
+         offset < state.readable_end();
 }
 
 void FetchProgress::add(const PartitionState& state, Ordinal offset) {

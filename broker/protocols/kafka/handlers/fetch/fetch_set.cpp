@@ -129,6 +129,7 @@ void FetchSet::note_report(std::size_t slot, const FetchResponse::Partition& rep
   member.is_reported = report.error == ErrorCode::none;
   member.first = Ordinal(static_cast<std::uint64_t>(report.log_start_offset));
   member.end = Ordinal(static_cast<std::uint64_t>(report.high_watermark));
+  member.stable = Ordinal(static_cast<std::uint64_t>(report.last_stable_offset));
 }
 
 std::size_t FetchSet::memory_bytes() const {

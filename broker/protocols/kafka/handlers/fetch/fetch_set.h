@@ -22,7 +22,7 @@ class FetchSet {
     const std::string* topic = nullptr;  // the same for all partitions of a topic
     std::int32_t index = 0;
     bool is_reported = false;  // without an error, and with these offsets
-    Ordinal first{}, end{};
+    Ordinal first{}, end{}, stable{};
   };
   // The effects of a request.
   struct Changes {
@@ -47,7 +47,8 @@ class FetchSet {
   bool is_reported(std::size_t slot, const PartitionState& state) const {
     const Member& member = members_[slot];
     return member.is_reported && !state.has_failed() && state.extent &&
-           state.extent->first == member.first && state.extent->end == member.end;
+           state.extent->first == member.first && state.extent->end == member.end &&
+           state.extent->stable() == member.stable;
   }
   void note_report(std::size_t slot, const FetchResponse::Partition& report);
 

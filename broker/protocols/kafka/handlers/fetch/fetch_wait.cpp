@@ -35,7 +35,9 @@ FetchWait::FetchWait(runtime::Scheduler& reactor, service::Log& log, LateGroups&
 
 // Many requests have no successor with the same partitions, so the first prepares nothing for one.
 void FetchWait::begin(const Terms& terms, std::function<void()> on_due) {
-  const bool has_same_limit = std::exchange(terms_, terms).max_bytes == terms.max_bytes;
+  const bool has_same_surveys =
+      terms_.max_bytes == terms.max_bytes && terms_.isolation == terms.isolation;
+  terms_ = terms;
   on_due_ = std::move(on_due);
   began_ = reactor_.now();
   has_error_ = false;
@@ -43,7 +45,7 @@ void FetchWait::begin(const Terms& terms, std::function<void()> on_due) {
     divide(requests_ == 1 ? 1 : max_group_sections);
   bool awaits_answer = false;
   for (Section& section : sections_) {
-    if (section.survey && keeps_surveys() && has_same_limit &&
+    if (section.survey && keeps_surveys() && has_same_surveys &&
         began_ < section.surveyed_at + overdue_survey)
       continue;
     restart(section);
@@ -103,15 +105,17 @@ void FetchWait::cancel_survey(Section& section) {
 
 void FetchWait::survey(Section& section, Milliseconds wait) {
   section.surveyed_at = reactor_.now();
-  service::LogSurvey request{
-      .group = section.group, .max_bytes = std::max(terms_.max_bytes, 1u), .wait = wait};
+  service::LogSurvey request{.group = section.group,
+                             .max_bytes = std::max(terms_.max_bytes, 1u),
+                             .wait = wait,
+                             .isolation = terms_.isolation};
   request.streams.reserve(section.partitions.size());
   for (const std::size_t index : section.partitions) {
     const PartitionState& state = states_[index];
     const FetchPosition& position = positions_[index];
-    request.streams.push_back({state.stream, position.offset,
-                               std::min(position.max_bytes, terms_.max_bytes),
-                               state.extent ? state.extent->end : Ordinal()});
+    request.streams.push_back(
+        {state.stream, position.offset, std::min(position.max_bytes, terms_.max_bytes),
+         state.extent ? state.extent->end : Ordinal(), state.extent ? state.extent->unstable : 0});
   }
   section.survey =
       log_.survey(std::move(request), [this, &section](const Result<service::LogExtents>& extents) {
@@ -133,6 +137,7 @@ void FetchWait::on_survey(Section& section, const Result<service::LogExtents>& e
     PartitionState& state = states_[index];
     if (state.has_failed()) continue;
     state.extent = (*extents)[i];
+    state.isolation = terms_.isolation;
     state.error = fetch_error(positions_[index].offset, *state.extent);
   }
   sum_up(section);
@@ -146,7 +151,7 @@ void FetchWait::sum_up(Section& section) const {
     const PartitionState& state = states_[index];
     section.progress.add(state, positions_[index].offset);
     section.is_idle &=
-        !state.has_failed() && state.extent && state.extent->end == positions_[index].offset;
+        !state.has_failed() && state.extent && state.readable_end() <= positions_[index].offset;
   }
 }
 

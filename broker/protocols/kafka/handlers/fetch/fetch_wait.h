@@ -22,6 +22,7 @@ class FetchWait {
     std::size_t start = 0;  // the partition that is served first
     std::uint32_t min_bytes = 0, max_bytes = 0;
     Milliseconds max_wait{0};
+    service::Isolation isolation = service::Isolation::uncommitted;
   };
 
   // All arguments must outlive it. It updates `states`, but only while a request waits.
@@ -52,7 +53,7 @@ class FetchWait {
     FetchProgress progress{};
     BootTime surveyed_at{0}, rests_until{0};
     bool has_answered = false;
-    bool is_idle = false;  // the reader is at the end of each partition
+    bool is_idle = false;  // the reader can get no further in any partition
   };
 
   void divide(std::size_t sections_per_group);

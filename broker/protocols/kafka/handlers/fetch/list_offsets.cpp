@@ -1,4 +1,4 @@
-// ListOffsets. Without transactions, both isolation levels have the same latest offset.
+// ListOffsets. For read_committed, a partition ends at its stable offset.
 #include "broker/protocols/kafka/codec/messages/list_offsets.h"
 
 #include <algorithm>
@@ -57,7 +57,7 @@ class OffsetLister final : public ConnectionPart {
   struct Question {
     ListOffsetsResponse::Partition* out = nullptr;
     QueueId stream;
-    Ordinal first, from;
+    Ordinal first, from, end;
     std::uint64_t timestamp_ms = 0;
     catalog::LeaderEpochs epochs;
   };
@@ -103,7 +103,8 @@ void OffsetLister::answer_or_ask(std::int64_t time, const PartitionState& state,
     out.offsets = {static_cast<std::int64_t>(state.extent->end.value),
                    static_cast<std::int64_t>(state.extent->first.value)};
   const service::LogExtent& extent = *state.extent;
-  if (time == ListOffsetsRequest::latest) return set_listed_offset(out, extent.end, state.epochs);
+  if (time == ListOffsetsRequest::latest)
+    return set_listed_offset(out, state.readable_end(), state.epochs);
   if (time == ListOffsetsRequest::earliest)
     return set_listed_offset(out, extent.first, state.epochs);
   const bool wants_highest = time == ListOffsetsRequest::highest_timestamp && call_->version() >= 7;
@@ -111,14 +112,14 @@ void OffsetLister::answer_or_ask(std::int64_t time, const PartitionState& state,
     out.error = ErrorCode::unsupported_version;
     return;
   }
-  if (!extent.highest_timestamp_ms || extent.first == extent.end) return;
+  if (!extent.highest_timestamp_ms || extent.first == state.readable_end()) return;
   const std::uint64_t highest = *extent.highest_timestamp_ms;
   const std::uint64_t wanted = wants_highest ? highest : static_cast<std::uint64_t>(time);
   if (wanted > highest) return;
   out.error = partition_unavailable;
   // The highest timestamp may be that of a deleted record in the oldest batch, as in Kafka.
   questions_.push_back({&out, state.stream, extent.first, wants_highest ? Ordinal() : extent.first,
-                        wanted, state.epochs});
+                        state.readable_end(), wanted, state.epochs});
 }
 
 void OffsetLister::search_more() {
@@ -147,7 +148,7 @@ void OffsetLister::on_found(std::size_t index, const Result<TimeSearch::Found>& 
     runtime::log_warning("connection {}: cannot find an offset by its time: {}",
                          context_.client.name(), found.error().text);
   }
-  if (found && *found) {
+  if (found && *found && (*found)->offset < question.end) {
     set_listed_offset(out, std::max((*found)->offset, question.first), question.epochs);
     out.timestamp_ms = static_cast<std::int64_t>((*found)->timestamp_ms);
   }
@@ -170,6 +171,8 @@ void handle(const Call<ListOffsetsRequest>& call) {
   ConnectionContext& context = call.context();
   auto found = find_partitions(context, call.request().topics);
   if (!found) return;
+  for (PartitionState& state : *found)
+    state.isolation = isolation_of(call.request().isolation_level);
   bool finds_times = false;
   for (const ListOffsetsRequest::Topic& topic : call.request().topics)
     for (const ListOffsetsRequest::Partition& asked : topic.partitions)

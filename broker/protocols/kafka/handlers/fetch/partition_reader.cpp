@@ -62,7 +62,8 @@ void PartitionReader::read() {
                            .from = next_,
                            .max_bytes = static_cast<std::uint32_t>(bytes),
                            .waits = false,
-                           .obeys_pause = false},
+                           .obeys_pause = false,
+                           .isolation = task_.isolation},
                           [this](Result<service::LogPage> page) { on_page(std::move(page)); });
 }
 
@@ -73,9 +74,12 @@ void PartitionReader::on_page(Result<service::LogPage> page) {
     outcome_.is_out_of_range = outcome_.batches.empty();
     return finish();
   }
-  // Later rows would lie above the high watermark of the response.
+  // Later rows would lie above the high watermark or the stable offset of the response.
   std::erase_if(page->items, [this](const auto& item) { return item.row.offset >= task_.end; });
-  if (page->items.empty()) return finish();
+  if (page->items.empty()) {
+    outcome_.is_gap = outcome_.batches.empty();
+    return finish();
+  }
   for (const service::LogItem& item : page->items)
     read_bytes_ += std::size_t{item.row.size} + item.row.properties;
   next_ = page->next;

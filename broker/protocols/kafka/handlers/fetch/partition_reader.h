@@ -45,11 +45,13 @@ class PartitionReader {
     bool may_exceed = false;       // the first batch is kept even if it is too large
     bool is_compacted = false;     // as in LogExtent
     catalog::LeaderEpochs epochs{};
+    service::Isolation isolation = service::Isolation::committed;
   };
   struct Outcome {
     Pieces batches;
     std::uint64_t records = 0;  // from `Task::from` on
-    // These two are set only if there are no batches.
+    // These three are set only if there are no batches.
+    bool is_gap = false;           // there is no row to read before `Task::end`
     bool is_out_of_range = false;  // retention has just removed the offset
     std::optional<Error> error;
   };

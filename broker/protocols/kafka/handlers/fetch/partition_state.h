@@ -1,6 +1,7 @@
 // PartitionState: what is known about one partition of a request that reads. Plain value.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,12 @@ namespace warren::kafka {
 // leader_not_available.
 inline constexpr ErrorCode partition_unavailable = ErrorCode::not_leader_or_follower;
 
+// An unknown isolation level counts as read_committed.
+inline queue_group::Isolation isolation_of(std::int8_t level) {
+  using queue_group::Isolation;
+  return level == 0 ? Isolation::uncommitted : Isolation::committed_with_markers;
+}
+
 struct PartitionState {
   QueueId stream{};  // unset if there is no such partition
   GroupId group{};
@@ -23,8 +30,13 @@ struct PartitionState {
   std::optional<queue_group::LogExtent> extent{};
   std::string_view missing_from{};  // without a stream: the topic's name in the request
   catalog::LeaderEpochs epochs{};
+  queue_group::Isolation isolation = queue_group::Isolation::uncommitted;  // of the request
 
   bool has_failed() const { return error != ErrorCode::none; }
+  // REQUIRES: extent.
+  Ordinal readable_end() const {
+    return isolation == queue_group::Isolation::uncommitted ? extent->end : extent->stable();
+  }
 };
 
 // In the order of their request.

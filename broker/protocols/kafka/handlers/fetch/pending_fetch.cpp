@@ -48,7 +48,8 @@ PendingFetch::PendingFetch(Call<FetchRequest> call, std::shared_ptr<FetchSession
       std::min<std::uint32_t>(byte_limit(request.max_bytes), largest_fetch_bytes);
   const std::uint32_t min_bytes = std::min(byte_limit(request.min_bytes), std::max(max_bytes, 1u));
   const Milliseconds max_wait(states_.empty() ? 0 : std::max(request.max_wait_ms, 0));
-  wait_.begin({start_, min_bytes, max_bytes, max_wait}, [this] { begin_reading(); });
+  wait_.begin({start_, min_bytes, max_bytes, max_wait, isolation_of(request.isolation_level)},
+              [this] { begin_reading(); });
 }
 
 PendingFetch::~PendingFetch() {
@@ -122,13 +123,14 @@ void PendingFetch::start_readers() {
     readers_.emplace_back(
         ports_, PartitionReader::Task{.stream = state.stream,
                                       .from = position.offset,
-                                      .end = state.extent->end,
+                                      .end = state.readable_end(),
                                       .stored_bytes = share.bytes,
                                       .max_bytes = std::min(position.max_bytes, max_bytes),
                                       .is_exact = share.is_exact,
                                       .may_exceed = readers_.empty(),
                                       .is_compacted = state.extent->is_compacted,
-                                      .epochs = state.epochs});
+                                      .epochs = state.epochs,
+                                      .isolation = state.isolation});
   }
 }
 
@@ -173,11 +175,11 @@ FetchResponse::Partition PendingFetch::describe(std::size_t slot) const {
   out.error = state.has_failed() || state.extent ? state.error : partition_unavailable;
   if (state.extent && (!state.has_failed() || state.error == ErrorCode::offset_out_of_range)) {
     out.high_watermark = static_cast<std::int64_t>(state.extent->end.value);
-    out.last_stable_offset = out.high_watermark;
+    out.last_stable_offset = static_cast<std::int64_t>(state.extent->stable().value);
     out.log_start_offset = static_cast<std::int64_t>(state.extent->first.value);
   }
   if (has_final_gap(state, positions_[slot].offset))
-    out.records.append(std::string_view(gap_batch(state.extent->end, state.epochs)));
+    out.records.append(std::string_view(gap_batch(state.readable_end(), state.epochs)));
   return out;
 }
 
@@ -236,6 +238,8 @@ void PendingFetch::take_outcome(std::size_t share, FetchResponse::Partition& out
                            outcome.error->text);
     }
   }
+  if (outcome.is_gap)
+    outcome.batches.append(std::string_view(gap_batch(state.readable_end(), state.epochs)));
   if (share > 0 && outcome.batches.size() > left) return;
   left -= std::min(left, outcome.batches.size());
   out.records = std::exchange(outcome.batches, {});

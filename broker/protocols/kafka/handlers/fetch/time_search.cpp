@@ -25,7 +25,8 @@ void TimeSearch::read() {
                            .max_bytes = 0,
                            .waits = false,
                            .obeys_pause = false,
-                           .from_time_ms = timestamp_ms_},
+                           .from_time_ms = timestamp_ms_,
+                           .isolation = service::Isolation::uncommitted},
                           [this](Result<service::LogPage> page) { on_page(std::move(page)); });
 }
 
@@ -69,7 +70,10 @@ void find_record_by_time(service::ReactorContext& node, QueueId stream, std::uin
     search->emplace(
         TimeSearch::Ports{node.log(), node.converter(), node.memory_waiters(), node.memory()},
         stream, bounds->first, timestamp_ms,
-        [search, done](Result<TimeSearch::Found> found) { done(std::move(found)); });
+        [search, done, stable = bounds->stable()](Result<TimeSearch::Found> found) {
+          if (found && *found && (*found)->offset >= stable) found->reset();
+          done(std::move(found));
+        });
   });
 }
 

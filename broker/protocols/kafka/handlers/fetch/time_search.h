@@ -1,5 +1,6 @@
 // TimeSearch: finds a stream's first record from an offset on whose timestamp is not below a time.
-// The timestamps may be in any order. Destroying it cancels it. Lives on one reactor.
+// The timestamps may be in any order. It ignores markers and aborted records, but not those of open
+// transactions. Destroying it cancels it. Lives on one reactor.
 #pragma once
 
 #include <cstdint>
@@ -48,7 +49,8 @@ class TimeSearch {
   service::CallbackGuard guard_;
 };
 
-// Searches from the stream's first offset, and cannot be cancelled. Call it on the node's reactor.
+// Searches from the stream's first offset to its stable one, and cannot be cancelled. Call it on
+// the node's reactor.
 void find_record_by_time(service::ReactorContext& node, QueueId stream, std::uint64_t timestamp_ms,
                          const Done<TimeSearch::Found>& done);
 
