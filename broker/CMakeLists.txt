@@ -71,8 +71,9 @@ warren_library(stomp DIR ${b}/protocols/stomp EXCLUDE /protocols/stomp/codec/
 warren_library(stream_protocol DIR ${b}/protocols/stream_protocol
   EXCLUDE "/protocols/stream_protocol/(codec|state)/"
   DEPS stream_protocol_codec records service net auth config metrics)
-warren_library(kafka_groups DIR ${b}/protocols/kafka/groups DEPS queue_group kafka_codec)
-warren_library(kafka DIR ${b}/protocols/kafka EXCLUDE "/protocols/kafka/(codec|groups)/"
+warren_library(kafka_groups DIR ${b}/protocols/kafka/groups ${b}/protocols/kafka/transactions
+  DEPS queue_group kafka_codec)
+warren_library(kafka DIR ${b}/protocols/kafka EXCLUDE "/protocols/kafka/(codec|groups|transactions)/"
   DEPS kafka_codec kafka_groups records service net auth config metrics)
 warren_library(prometheus DIR ${b}/protocols/prometheus
   DEPS net inspect catalog runtime metrics Boost::url)

@@ -18,7 +18,7 @@ set(layer unit)
 # One executable for each library. tests/unit mirrors the sources: tests/unit/raft tests raft/.
 # Nothing is optimised, because compiling these tests takes longer than running them.
 function(warren_unit_test name)
-  cmake_parse_arguments(ARG "" "DIR;EXCLUDE" "DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "" "EXCLUDE" "DIR;DEPS" ${ARGN})
   warren_sources(sources DIR ${ARG_DIR} EXCLUDE "${ARG_EXCLUDE}")
   add_executable(unit_${name} ${sources})
   target_compile_options(unit_${name} PRIVATE -O0)
@@ -44,10 +44,11 @@ endforeach()
 set(protocols ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/protocols)
 foreach(name mqtt stomp stream_protocol kafka)
   warren_unit_test(${name}_codec DIR ${protocols}/${name}/codec DEPS ${name}_codec)
-  warren_unit_test(${name} DIR ${protocols}/${name} EXCLUDE "/${name}/(codec|state|groups)/" DEPS ${name})
+  warren_unit_test(${name} DIR ${protocols}/${name} EXCLUDE "/${name}/(codec|state|groups|transactions)/" DEPS ${name})
 endforeach()
 warren_unit_test(mqtt_state DIR ${protocols}/mqtt/state DEPS mqtt_state)
-warren_unit_test(kafka_groups DIR ${protocols}/kafka/groups DEPS kafka_groups)
+warren_unit_test(kafka_groups DIR ${protocols}/kafka/groups ${protocols}/kafka/transactions
+  DEPS kafka_groups)
 # These tests compute a lot. The linker keeps the first copy of an inline function, which should be
 # the library's optimised one.
 foreach(library queue session catalog routing)

@@ -35,13 +35,14 @@ CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/qu
         "broker/protocols/mqtt/codec", "broker/protocols/stomp/codec",
         "broker/protocols/mqtt/state", "broker/log",
         "broker/protocols/stream_protocol/codec", "broker/protocols/kafka/codec",
-        "broker/protocols/kafka/groups", "broker/records")
+        "broker/protocols/kafka/groups", "broker/protocols/kafka/transactions", "broker/records")
 # Subfolders that are libraries of their own, and so have a row in the include table.
 NESTED_LIBRARIES = ("storage/checksum",
                     "broker/protocols/mqtt/codec", "broker/protocols/stomp/codec",
                     "broker/inspect/node", "broker/protocols/mqtt/state",
                     "broker/protocols/mqtt/session", "broker/protocols/stream_protocol/codec",
-                    "broker/protocols/kafka/codec", "broker/protocols/kafka/groups")
+                    "broker/protocols/kafka/codec", "broker/protocols/kafka/groups",
+                    "broker/protocols/kafka/transactions")
 # These host replicated parts, and must not name the protocols that have or may get one.
 QUEUE_CORE = ("broker/queue", "broker/queue_group")
 PROTOCOL_NAME = re.compile(r"mqtt|stomp|kafka", re.I)

@@ -10,6 +10,7 @@
 #include "broker/node/node_config.h"
 #include "broker/protocols/common/plugin_context.h"
 #include "broker/protocols/kafka/coordinator/group_worker.h"
+#include "broker/protocols/kafka/coordinator/transaction_worker.h"
 #include "broker/protocols/kafka/plugin.h"
 #include "broker/protocols/mqtt/plugin.h"
 #include "broker/protocols/mqtt/session/mqtt_worker.h"
@@ -75,6 +76,7 @@ std::vector<service::PartDefinition> replicated_parts() {
                                              {queue_group::StreamBoundsPart::type()}};
   for (const PluginFrontEnd& front_end : plugin_front_ends)
     if (front_end.part != nullptr) parts.push_back(front_end.part());
+  parts.push_back(kafka::transaction_part_definition());
   return parts;
 }
 

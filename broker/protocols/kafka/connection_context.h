@@ -65,7 +65,9 @@ struct ConnectionContext {
   // Nothing is destroyed during the call.
   std::function<void(const std::string& reason)> fail;
   Handshake* handshake = nullptr;
-  std::uint64_t started_requests = 0;
+  // The input that has arrived behind the started requests.
+  std::function<std::size_t()> waiting_bytes = [] { return std::size_t{0}; };
+  std::uint64_t started_requests = 0, started_bytes = 0;
   service::CallbackGuard callbacks{};  // cut when the calls end, before the parts are destroyed
   ConnectionParts parts{};
 

@@ -26,7 +26,7 @@ enum class Right : std::uint8_t {
 
 struct Permission {
   Right right = Right::read;
-  std::string_view name;  // of a stream or a group
+  std::string_view name;  // of a stream or a group, or a transactional id
   auth::Resource resource = auth::Resource::queue;
 };
 

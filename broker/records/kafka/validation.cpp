@@ -45,7 +45,10 @@ std::expected<BatchHead, BatchRefusal> read_intact_head(std::string_view batch,
 Step check_head(const BatchHead& head, const BatchRules& rules) {
   if (head.is_control())
     return refuse_batch(invalid_record, "a client may not write a control batch");
-  if (head.is_transactional()) return refuse_batch(transactional, "transactions are not supported");
+  if (head.is_transactional() && !rules.allows_transactions)
+    return refuse_batch(transactional, "only a Kafka producer may write a transactional batch");
+  if (head.is_transactional() && head.producer_id < 0)
+    return refuse_batch(invalid_record, "a transactional batch must have a producer id");
   if (head.compression() > Compression::zstd)
     return refuse_batch(unsupported_compression,
                         fmt::format("the record batch has the unknown compression {}",

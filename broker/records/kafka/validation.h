@@ -47,6 +47,7 @@ struct BatchRules {
   std::size_t max_bytes = SIZE_MAX;  // of the batch as it was sent
   bool needs_keys = false;           // the topic is compacted
   bool allows_zstd = true;           // from version 7 of Produce
+  bool allows_transactions = false;
   // LogAppendTime: this replaces the records' times, which are then not checked.
   std::optional<std::int64_t> append_time_ms{};
   // Inclusive. A record without a timestamp passes.

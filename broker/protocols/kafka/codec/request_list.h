@@ -13,6 +13,7 @@
 
 // Producers.
 #include "broker/protocols/kafka/codec/messages/produce.h"
+#include "broker/protocols/kafka/codec/messages/transactions.h"
 
 // Consumers.
 #include "broker/protocols/kafka/codec/messages/describe_log_dirs.h"
@@ -47,7 +48,8 @@ void for_each_request(auto visit) {
   visit_requests<ApiVersionsRequest, SaslHandshakeRequest, SaslAuthenticateRequest>(visit);
 
   // Producers.
-  visit_requests<ProduceRequest, InitProducerIdRequest>(visit);
+  visit_requests<ProduceRequest, InitProducerIdRequest, AddPartitionsToTxnRequest,
+                 AddOffsetsToTxnRequest, TxnOffsetCommitRequest, EndTxnRequest>(visit);
 
   // Consumers.
   visit_requests<FetchRequest, ListOffsetsRequest, OffsetForLeaderEpochRequest,

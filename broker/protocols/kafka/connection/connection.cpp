@@ -40,7 +40,8 @@ Connection::Connection(const Shared& shared, net::Stream stream, net::Connection
                .listener = listener_of_connection(*settings_, stream_.info()),
                .peer_host = stream_.info().peer_host,
                .fail = std::bind_front(&Connection::fail, this),
-               .handshake = &handshake_},
+               .handshake = &handshake_,
+               .waiting_bytes = [this] { return stream_.input().unread().size(); }},
       input_(context_, stream_),
       calls_(context_, output_),
       handshake_(context_, output_, stream_.info(),
@@ -147,6 +148,7 @@ void Connection::start_request(const Bytes& payload) {
                             api.name, frame->version));
   calls_.add(call, api.name);
   ++context_.started_requests;
+  context_.started_bytes += sizeof(std::int32_t) + payload.size();
   type->serve(call);
 }
 

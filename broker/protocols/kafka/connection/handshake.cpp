@@ -10,6 +10,7 @@
 #include "broker/auth/sasl.h"
 #include "broker/base/utf8.h"
 #include "broker/catalog/scram_level.h"
+#include "broker/catalog/topics/transaction_level.h"
 #include "broker/protocols/kafka/codec/bearer_token.h"
 #include "broker/protocols/kafka/connection/request_table.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
@@ -115,7 +116,12 @@ void Handshake::run(const Call<ApiVersionsRequest>& call) {
     software_name_ = client_supplied_name(call.request().software_name);
     software_version_ = client_supplied_name(call.request().software_version);
   }
-  call.answer(served_api_versions(ErrorCode::none));
+  ApiVersionsResponse response = served_api_versions(ErrorCode::none);
+  if (context_.catalog().allows(catalog::stream_transactions_level)) {
+    response.features = {{"group.version", 1}, {"transaction.version", 2}};
+    response.features_epoch = catalog::stream_transactions_level.value;
+  }
+  call.answer(response);
 }
 
 // Every client can read version 0, and repeats its request with a version from the list.

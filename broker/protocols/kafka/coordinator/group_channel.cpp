@@ -11,6 +11,7 @@ namespace warren::kafka {
 namespace {
 
 constexpr Milliseconds deadline_check_period{250};
+constexpr Milliseconds longest_gap_between_ticks{2'000};
 
 template <typename Call>
 std::vector<std::uint64_t> overdue_tags(const std::map<std::uint64_t, Call>& calls, BootTime now) {
@@ -23,7 +24,10 @@ std::vector<std::uint64_t> overdue_tags(const std::map<std::uint64_t, Call>& cal
 }  // namespace
 
 GroupChannel::GroupChannel(const CoordinatorPorts& ports)
-    : ports_(ports), key_(ports.groups.open(this)), timer_(ports.reactor) {}
+    : ports_(ports),
+      key_(ports.groups.open(this)),
+      ticked_at_(ports.reactor.now()),
+      timer_(ports.reactor) {}
 
 GroupChannel::~GroupChannel() {
   ports_.groups.close(key_, [](const Result<void>&) {});
@@ -37,6 +41,16 @@ void GroupChannel::send(GroupCommand command, OnOutcome done) {
 void GroupChannel::send_to(GroupId host, GroupCommand command, OnOutcome done) {
   command.catalog_index = catalog().index();
   command.connection = key_;
+  auto encode = [command = std::move(command)](std::uint64_t seen) mutable {
+    command.seen = seen;
+    return encode_group_command(command);
+  };
+  send_command(
+      host, {group_part_id, std::move(encode)},
+      [done = std::move(done)](queue::Outcome outcome) { done(GroupOutcome::decode(outcome)); });
+}
+
+void GroupChannel::send_command(GroupId host, Command command, OnDecided done) {
   sent_.emplace(++last_tag_,
                 Sent{host, std::move(command), std::move(done), ports_.reactor.now() + time_limit});
   begin_call();
@@ -49,47 +63,54 @@ void GroupChannel::submit(std::uint64_t tag) {
   const auto sent = sent_.find(tag);
   if (sent == sent_.end()) return;
   const GroupId host = sent->second.host;
-  if (!ports_.groups.writable(host))
+  const Command& command = sent->second.command;
+  if (command.may_wait && !ports_.groups.writable(host))
     return ports_.groups.when_writable(host, guard_.guard([this, tag] { submit(tag); }));
-  std::string payload = encode_group_command(sent->second.command);
+  std::string payload = command.encode(sent->second.seen);
   if (payload.size() > group_limits::command_bytes)
-    return ports_.reactor.post(
-        guard_.guard([this, tag] { on_outcome(tag, {ErrorCode::message_too_large}); }));
+    return ports_.reactor.post(guard_.guard(
+        [this, tag] { on_outcome(tag, GroupOutcome{ErrorCode::message_too_large}.encode()); }));
   std::vector<queue::ClientCommand> commands;
-  commands.emplace_back(queue::PartCommand{{key_, tag}, group_part_id, std::move(payload)});
+  commands.emplace_back(queue::PartCommand{{key_, tag}, command.part, std::move(payload)});
   ports_.groups.submit(host, std::move(commands));
 }
 
 void GroupChannel::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
   const auto alive = guard_.watch();
   for (const auto& [origin, outcome] : outcomes)
-    if (!alive.expired()) on_outcome(origin.tag, GroupOutcome::decode(outcome));
+    if (!alive.expired()) on_outcome(origin.tag, outcome);
 }
 
 // A client that gives up a request closes its connection, which destroys this channel. A request
 // that is still here is therefore newer than the write that it conflicts with, unless this node has
 // been too slow to tell.
-void GroupChannel::on_outcome(std::uint64_t tag, GroupOutcome outcome) {
+void GroupChannel::on_outcome(std::uint64_t tag, queue::Outcome outcome) {
   const auto found = sent_.find(tag);
   if (found == sent_.end()) return;
   Sent& sent = found->second;
-  const bool is_conflict = outcome.error == write_conflict;
+  const GroupOutcome decoded = GroupOutcome::decode(outcome);
+  const bool is_conflict = sent.command.may_conflict && decoded.error == write_conflict;
   check_for_delay(sent.deadline);
   if (is_conflict && ports_.reactor.now() >= stale_until_) {
-    sent.command.seen = outcome.value;
+    sent.seen = decoded.value;
     return submit(tag);
   }
   const auto alive = guard_.watch();
-  const OnOutcome done = std::move(sent_.extract(found).mapped().done);
-  done(is_conflict ? GroupOutcome{ErrorCode::coordinator_not_available} : outcome);
+  const OnDecided done = std::move(sent_.extract(found).mapped().done);
+  done(is_conflict ? queue::Outcome{queue::OutcomeCode::timed_out} : outcome);
   if (is_conflict && !alive.expired() && on_stale_command) on_stale_command();
 }
 
 void GroupChannel::ask(GroupId host, std::string query, Milliseconds limit, OnAnswer done) {
+  ask_part(host, group_part_id, std::move(query), limit, std::move(done));
+}
+
+void GroupChannel::ask_part(GroupId host, queue::PartId part, std::string query, Milliseconds limit,
+                            OnAnswer done) {
   asked_.emplace(++last_tag_, Asked{std::move(done), ports_.reactor.now() + limit});
   begin_call();
   ports_.groups.ask(
-      host, queue_group::PartQuery{group_part_id, Bytes(std::move(query))},
+      host, queue_group::PartQuery{part, Bytes(std::move(query))},
       guard_.guard([this, tag = last_tag_](const Result<std::optional<Bytes>>& answer) {
         on_answer(tag, answer ? *answer : std::nullopt);
       }));
@@ -108,6 +129,11 @@ void GroupChannel::check_for_delay(BootTime deadline) {
   if (deadline <= ports_.reactor.now() || !ports_.definitions.may_route()) on_delay();
 }
 
+// Another reactor may renew the routing lease before this one reads its sockets after a freeze.
+void GroupChannel::on_tick(BootTime now) {
+  if (now - std::exchange(ticked_at_, now) > longest_gap_between_ticks) on_delay();
+}
+
 void GroupChannel::begin_call() {
   check_for_delay(never);
   if (!timer_.is_active()) timer_.start_every(deadline_check_period, [this] { expire(); });
@@ -119,7 +145,7 @@ void GroupChannel::expire() {
   const auto alive = guard_.watch();
   const auto commands = overdue_tags(sent_, now), queries = overdue_tags(asked_, now);
   for (const std::uint64_t tag : commands)
-    if (!alive.expired()) on_outcome(tag, {ErrorCode::coordinator_not_available});
+    if (!alive.expired()) on_outcome(tag, {queue::OutcomeCode::timed_out});
   for (const std::uint64_t tag : queries)
     if (!alive.expired()) on_answer(tag, std::nullopt);
 }

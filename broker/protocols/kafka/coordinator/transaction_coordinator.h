@@ -52,8 +52,8 @@ class TransactionCoordinator {
   // coordinator_load_in_progress asks the client to repeat its request on this connection.
   void end(const Producer& producer, bool commits, OnOutcome done);
 
-  // Unless may_write() is true, batches must wait for the success of prepare_writes(), and must then
-  // be submitted on this reactor. Call forget_writes() if a stream finds no open transaction.
+  // Unless may_write() is true, batches must wait for the success of prepare_writes(), and must
+  // then be submitted on this reactor. Call forget_writes() if a stream finds no open transaction.
   bool may_write(const Producer& producer, const std::vector<QueueId>& streams) const;
   void prepare_writes(const Producer& producer, const std::vector<QueueId>& streams, OnError done);
   void forget_writes(std::int64_t producer_id);
@@ -80,8 +80,11 @@ class TransactionCoordinator {
   void send(GroupId host, TransactionCommand command, OnOutcome done);
   // Sends it again after the markers or the hold that it must wait for.
   void send_when_ready(const TransactionCommand& command, OnOutcome done, int attempts = 3);
-  // Sends an Add or a Verify, and notes the transaction's number.
-  void join(const Producer& producer, TransactionAction action, OnOutcome done);
+  // Notes the transaction's number for end().
+  void add(const Producer& producer, Participants participants, OnOutcome done);
+  // Without `done`, the openings precede whatever this reactor submits next.
+  void open(const Producer& producer, std::uint64_t number, const std::vector<QueueId>& streams,
+            OnError done);
   void await(const transaction_query::Await& query, std::function<void(bool is_ready)> then);
   Known& remember(const Producer& producer);
   void read_page(const std::shared_ptr<Listing>& listing);

@@ -12,6 +12,10 @@ namespace warren::kafka {
 // Producers.
 void handle(const Call<struct ProduceRequest>& call);
 void handle(const Call<struct InitProducerIdRequest>& call);
+void handle(const Call<struct AddPartitionsToTxnRequest>& call);
+void handle(const Call<struct AddOffsetsToTxnRequest>& call);
+void handle(const Call<struct TxnOffsetCommitRequest>& call);
+void handle(const Call<struct EndTxnRequest>& call);
 
 // Consumers.
 void handle(const Call<struct FetchRequest>& call);

@@ -10,16 +10,16 @@
 #include <variant>
 #include <vector>
 
-#include "broker/catalog/levels.h"
+#include "broker/catalog/topics/transaction_level.h"
 #include "broker/protocols/kafka/codec/error_code.h"
 #include "broker/protocols/kafka/groups/group_key.h"
 #include "broker/queue/client_command.h"
 
 namespace warren::kafka {
 
-constexpr queue::PartId transaction_part_id{10};
+constexpr queue::PartId transaction_part_id = queue::transaction_coordinator_part_id;
 constexpr std::string_view transaction_key_prefix = "y";
-constexpr catalog::Level transaction_part_level{5};
+constexpr catalog::Level transaction_part_level = catalog::stream_transactions_level;
 
 // Its name is a transactional id. group_key() makes it, and host_of() finds its Raft group.
 using TransactionKey = GroupKey;

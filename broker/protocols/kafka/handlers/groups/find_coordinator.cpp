@@ -1,5 +1,6 @@
-// FindCoordinator. Every node serves every group, so the answer needs no leader. It names the
-// leader if that is known and alive, which saves a hop.
+// FindCoordinator. Every node serves every group and transactional id, so the answer needs no
+// leader. It names the leader if that is known and alive, which saves a hop.
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "broker/protocols/kafka/codec/messages/group_members.h"
 #include "broker/protocols/kafka/handlers/groups/group_requests.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
+#include "broker/protocols/kafka/handlers/transactions/producer_requests.h"
 
 namespace warren::kafka {
 
@@ -32,8 +34,8 @@ void refuse_key_type(const Call<FindCoordinatorRequest>& call) {
                                              : ErrorCode::invalid_request});
   if (!found.empty())
     found.front().message = is_transaction
-                                ? "transactions are not supported: remove the transactional.id"
-                                : "only consumer groups have coordinators";
+                                ? transactions_need_upgrade
+                                : "only consumer groups and transactions have coordinators";
   answer_coordinators(call, std::move(found));
 }
 
@@ -86,10 +88,18 @@ void handle(const Call<FindCoordinatorRequest>& call) {
   FindCoordinatorRequest& request = call.request();
   if (call.version() < 4) request.keys = {request.key};
   keep_distinct(request.keys);
-  if (request.key_type != FindCoordinatorRequest::KeyType::group) return refuse_key_type(call);
-  check_groups(call.context(), request.keys, Right::inspect, call.guard([call](ErrorCodes errors) {
+  const bool is_transaction = request.key_type == FindCoordinatorRequest::KeyType::transaction;
+  if (is_transaction ? !call.context().catalog().allows(transaction_part_level)
+                     : request.key_type != FindCoordinatorRequest::KeyType::group)
+    return refuse_key_type(call);
+  const auto search = [call, is_transaction](ErrorCodes errors) {
+    if (is_transaction)
+      std::ranges::replace(errors, ErrorCode::group_authorization_failed,
+                           ErrorCode::transactional_id_authorization_failed);
     std::make_shared<CoordinatorSearch>(call, std::move(errors))->start();
-  }));
+  };
+  check_groups(call.context(), request.keys, is_transaction ? Right::any : Right::inspect,
+               call.guard(search));
 }
 
 }  // namespace warren::kafka

@@ -1,30 +1,72 @@
-// OffsetCommit. The partitions that pass the checks here are stored together, or not at all.
+// OffsetCommit and TxnOffsetCommit. The partitions that pass the checks here are stored together,
+// or not at all.
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "broker/protocols/kafka/codec/messages/group_offsets.h"
+#include "broker/protocols/kafka/codec/messages/transactions.h"
 #include "broker/protocols/kafka/groups/group_limits.h"
 #include "broker/protocols/kafka/handlers/groups/group_requests.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
+#include "broker/protocols/kafka/handlers/transactions/producer_requests.h"
 
 namespace warren::kafka {
 
 namespace {
 
 constexpr Version missing_group_error_version = 9;
+constexpr Version first_commit_with_abortable = 4, first_commit_that_adds_group = 5;
+
+ErrorCode commit_error_for(const Call<OffsetCommitRequest>& call, ErrorCode error) {
+  if (error == ErrorCode::group_id_not_found && call.version() < missing_group_error_version)
+    return ErrorCode::illegal_generation;
+  return error;
+}
+
+ErrorCode commit_error_for(const Call<TxnOffsetCommitRequest>& call, ErrorCode error) {
+  if (error == ErrorCode::group_id_not_found || error == ErrorCode::stale_member_epoch)
+    return ErrorCode::illegal_generation;
+  if (error == ErrorCode::producer_fenced) return ErrorCode::invalid_producer_epoch;
+  if (error == ErrorCode::concurrent_transactions) return ErrorCode::coordinator_load_in_progress;
+  if (error == transactions_full) return ErrorCode::invalid_commit_offset_size;
+  if (error == ErrorCode::invalid_txn_state && call.version() >= first_commit_with_abortable)
+    return ErrorCode::transaction_abortable;
+  return error;
+}
+
+void store_commit(const Call<OffsetCommitRequest>& call, group_action::Commit commit,
+                  Coordinator::OnError done) {
+  const OffsetCommitRequest& request = call.request();
+  ConnectionContext& context = call.context();
+  const std::int64_t retention_ms = request.retention_ms > 0
+                                        ? request.retention_ms
+                                        : context.settings.kafka_offsets_retention.count();
+  coordinator_of(context).change({group_key(context, request.group), std::move(commit),
+                                  static_cast<std::uint64_t>(retention_ms)},
+                                 std::move(done));
+}
+
+void store_commit(const Call<TxnOffsetCommitRequest>& call, group_action::Commit commit,
+                  Coordinator::OnError done) {
+  ConnectionContext& context = call.context();
+  transactions_of(context).coordinator().commit_offsets(
+      producer_of(context, call.request(), call.version() >= first_commit_that_adds_group),
+      std::string(call.request().group), std::move(commit),
+      static_cast<std::uint64_t>(context.settings.kafka_offsets_retention.count()),
+      std::move(done));
+}
 
 // `errors` is empty, or has each partition's own error. `common` is for those without one.
-void answer_commit(const Call<OffsetCommitRequest>& call, const ErrorCodes& errors,
-                   ErrorCode common) {
+template <typename Request>
+void answer_commit(const Call<Request>& call, const ErrorCodes& errors, ErrorCode common) {
   if (common == ErrorCode::message_too_large) common = ErrorCode::invalid_commit_offset_size;
-  if (common == ErrorCode::group_id_not_found && call.version() < missing_group_error_version)
-    common = ErrorCode::illegal_generation;
-  OffsetCommitResponse response;
+  common = commit_error_for(call, common);
+  typename Request::Response response;
   std::size_t next = 0;
-  for (const OffsetCommitRequest::Topic& topic : call.request().topics) {
+  for (const auto& topic : call.request().topics) {
     response.topics.push_back({topic.name});
-    for (const OffsetCommitRequest::Partition& partition : topic.partitions) {
+    for (const auto& partition : topic.partitions) {
       const ErrorCode own = errors.empty() ? ErrorCode::none : errors[next++];
       response.topics.back().partitions.push_back(
           {partition.index, own != ErrorCode::none ? own : common});
@@ -33,14 +75,14 @@ void answer_commit(const Call<OffsetCommitRequest>& call, const ErrorCodes& erro
   call.answer(response);
 }
 
-void send_commit(const Call<OffsetCommitRequest>& call,
-                 const std::vector<PartitionAccess>& checked) {
-  const OffsetCommitRequest& request = call.request();
+template <typename Request>
+void send_commit(const Call<Request>& call, const std::vector<PartitionAccess>& checked) {
+  const Request& request = call.request();
   group_action::Commit commit{{}, {request.member_id, request.instance_id}, request.generation};
   ErrorCodes errors;
   errors.reserve(checked.size());
-  for (const OffsetCommitRequest::Topic& topic : request.topics)
-    for (const OffsetCommitRequest::Partition& partition : topic.partitions) {
+  for (const auto& topic : request.topics)
+    for (const auto& partition : topic.partitions) {
       const PartitionAccess& access = checked[errors.size()];
       const std::string_view metadata = partition.metadata.value_or("");
       ErrorCode& error = errors.emplace_back(access.error);
@@ -55,30 +97,39 @@ void send_commit(const Call<OffsetCommitRequest>& call,
                                                  partition.leader_epoch, std::string(metadata)});
     }
   if (commit.topics.empty()) return answer_commit(call, errors, ErrorCode::none);
-  ConnectionContext& context = call.context();
-  const std::int64_t retention_ms = request.retention_ms > 0
-                                        ? request.retention_ms
-                                        : context.settings.kafka_offsets_retention.count();
-  coordinator_of(context).change({group_key(context, request.group), std::move(commit),
-                                  static_cast<std::uint64_t>(retention_ms)},
-                                 std::bind_front(answer_commit, call, std::move(errors)));
+  store_commit(call, std::move(commit),
+               std::bind_front(answer_commit<Request>, call, std::move(errors)));
 }
 
-void start_commit(const Call<OffsetCommitRequest>& call, ErrorCode error) {
+template <typename Request>
+void start_commit(const Call<Request>& call, ErrorCode error) {
   if (error != ErrorCode::none) return answer_commit(call, {}, error);
   std::vector<PartitionAccess> partitions;
-  for (const OffsetCommitRequest::Topic& topic : call.request().topics)
-    for (const OffsetCommitRequest::Partition& partition : topic.partitions)
+  for (const auto& topic : call.request().topics)
+    for (const auto& partition : topic.partitions)
       partitions.push_back({topic.name, partition.index});
   check_partitions(call.context(), std::move(partitions), Right::read,
-                   call.guard(std::bind_front(send_commit, call)));
+                   call.guard(std::bind_front(send_commit<Request>, call)));
+}
+
+template <typename Request>
+void check_committing_group(const Call<Request>& call) {
+  check_group(call.context(), call.request().group, Right::read, EmptyName::accepted,
+              call.guard(std::bind_front(start_commit<Request>, call)));
 }
 
 }  // namespace
 
 void handle(const Call<OffsetCommitRequest>& call) {
-  check_group(call.context(), call.request().group, Right::read, EmptyName::accepted,
-              call.guard(std::bind_front(start_commit, call)));
+  check_committing_group(call);
+}
+
+void handle(const Call<TxnOffsetCommitRequest>& call) {
+  check_transactional_id(call.context(), call.request().transactional_id,
+                         call.guard([call](ErrorCode error) {
+                           if (error != ErrorCode::none) return answer_commit(call, {}, error);
+                           check_committing_group(call);
+                         }));
 }
 
 }  // namespace warren::kafka

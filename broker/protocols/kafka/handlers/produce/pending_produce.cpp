@@ -6,20 +6,20 @@
 #include <utility>
 
 #include "broker/catalog/topics/topic_directory.h"
+#include "broker/protocols/kafka/transactions/transaction_limits.h"
 #include "broker/records/kafka/batch_head.h"
 
 namespace warren::kafka {
 
 namespace {
 
-constexpr Version first_produce_with_zstd = 7;
+constexpr Version first_produce_with_zstd = 7, first_produce_that_adds_partitions = 12;
 constexpr std::size_t typical_produce_error_bytes = 128;
 
 std::optional<ProduceError> error_of_whole(const ProduceRequest& request) {
   if (request.acks < -1 || request.acks > 1)
     return ProduceError{ErrorCode::invalid_required_acks,
                         fmt::format("acks is {}, but must be 0, 1 or all (-1)", request.acks)};
-  if (request.transactional_id && !request.transactional_id->empty()) return transactions_error();
   return std::nullopt;
 }
 
@@ -28,7 +28,8 @@ records::kafka::BatchRules batch_rules_of(const catalog::TopicSettings& topic, V
   records::kafka::BatchRules rules{.max_bytes = std::min(topic.max_batch_bytes.value_or(UINT64_MAX),
                                                          node.settings().max_message_size),
                                    .needs_keys = topic.compacts,
-                                   .allows_zstd = version >= first_produce_with_zstd};
+                                   .allows_zstd = version >= first_produce_with_zstd,
+                                   .allows_transactions = true};
   const auto now_ms = static_cast<std::int64_t>(node.reactor().wall_ms());
   const auto distance = [now_ms](std::uint64_t ms) {
     return static_cast<std::int64_t>(std::min(ms, static_cast<std::uint64_t>(INT64_MAX - now_ms)));
@@ -47,8 +48,8 @@ std::string_view reason_of(const records::kafka::RefusedRecord& record) {
              : "a record of a compacted topic must have a key";
 }
 
-std::optional<log::ProducerSequence> claimed_sequence(std::string_view batch) {
-  const auto head = records::kafka::BatchHead::decode(batch);
+std::optional<log::ProducerSequence> claimed_sequence(
+    const std::optional<records::kafka::BatchHead>& head) {
   if (!head || head->producer_id < 0 || head->producer_epoch < 0 || head->base_sequence < 0)
     return std::nullopt;
   return log::ProducerSequence{static_cast<std::uint64_t>(head->producer_id),
@@ -57,6 +58,11 @@ std::optional<log::ProducerSequence> claimed_sequence(std::string_view batch) {
 }
 
 }  // namespace
+
+ProducerEpoch producer_epoch_of(const log::ProducerSequence& sequence) {
+  return {static_cast<std::int64_t>(sequence.producer_id),
+          static_cast<std::int16_t>(sequence.epoch)};
+}
 
 std::size_t partition_count(const ProduceRequest& request) {
   std::size_t count = 0;
@@ -81,6 +87,7 @@ PendingProduce::PendingProduce(Call<ProduceRequest> call, std::vector<Permission
     add_topic(topic, permissions);
   for (const Missing& missing : missing_)
     permissions.push_back({Right::see_topic, missing.topic});
+  if (producer_) permissions.push_back({Right::write, *request.transactional_id});
   undecided_ = writes_.size();
   memory_.set(request.topics.size() * sizeof(ProduceResponse::Topic) +
               partitions * (sizeof(PartitionWrite) + sizeof(ProduceResponse::Partition) +
@@ -107,11 +114,25 @@ void PendingProduce::add_topic(const ProduceRequest::Topic& topic,
       continue;
     }
     Bytes batch = partition.records.value_or(Bytes());
-    const auto sequence = claimed_sequence(batch.view());
+    const auto head = records::kafka::BatchHead::decode(batch.view());
+    const auto sequence = claimed_sequence(head);
+    // Validation refuses a control batch, and a transactional one without a sequence.
+    const bool is_transactional = sequence && head->is_transactional() && !head->is_control();
     writes_.push_back(
         {std::move(batch), {stream->group, stream->id}, &rules_.back(), &result, sequence});
+    writes_.back().is_transactional = is_transactional;
+    if (is_transactional && !producer_) note_producer(*sequence);
     permissions.push_back({Right::write, stream->name});
   }
+}
+
+void PendingProduce::note_producer(const log::ProducerSequence& sequence) {
+  const ConnectionContext& context = call_.context();
+  const std::string_view id = call_.request().transactional_id.value_or("");
+  if (id.empty() || id.size() > transaction_limits::id_bytes) return;
+  producer_ = std::make_unique<TransactionCoordinator::Producer>(
+      group_key(context.catalog(), context.vhost(), id), producer_epoch_of(sequence),
+      version() >= first_produce_that_adds_partitions);
 }
 
 void PendingProduce::set_error(ProduceResponse::Partition& result, ProduceError error) {

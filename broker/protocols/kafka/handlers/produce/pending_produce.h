@@ -11,6 +11,7 @@
 
 #include "broker/protocols/kafka/call.h"
 #include "broker/protocols/kafka/codec/messages/produce.h"
+#include "broker/protocols/kafka/coordinator/transaction_coordinator.h"
 #include "broker/protocols/kafka/handlers/produce/produce_errors.h"
 #include "broker/protocols/kafka/permission_check.h"
 #include "broker/records/kafka/validation.h"
@@ -29,6 +30,8 @@ struct PartitionWrite {
   std::unique_ptr<records::kafka::BatchVerdict> verdict{};  // of a compressed batch
   std::uint32_t records = 0;                                // once it is sent
   State state = State::unsent;
+  bool is_transactional = false;  // as the batch's head claims
+  bool awaits_coordinator = false;
 };
 
 class PendingProduce {
@@ -37,11 +40,15 @@ class PendingProduce {
   static constexpr std::size_t max_partitions = 65'536;
 
   // Looks the partitions up. Appends the permission of each write, and then one for each missing
-  // partition. Their names live as long as the catalog and the request. REQUIRES: the call is open,
-  // and has at most `max_partitions`.
+  // partition, and last that of the transactional id if it has a producer(). Their names live as
+  // long as the catalog and the request. REQUIRES: the call is open, and has at most
+  // `max_partitions`.
   PendingProduce(Call<ProduceRequest> call, std::vector<Permission>& permissions);
 
   std::span<PartitionWrite> writes() { return writes_; }
+  Version version() const { return call_.version(); }
+  // Of its first transactional write. Null without one, or without a valid transactional id.
+  const TransactionCoordinator::Producer* producer() const { return producer_.get(); }
   bool is_decided() const { return undecided_ == 0; }
   // Never with acks=0, because that client would not send its records again.
   bool is_overdue(BootTime now) const { return call_.request().acks != 0 && deadline_ <= now; }
@@ -61,6 +68,7 @@ class PendingProduce {
   };
 
   void add_topic(const ProduceRequest::Topic& topic, std::vector<Permission>& permissions);
+  void note_producer(const log::ProducerSequence& sequence);
   void set_error(ProduceResponse::Partition& result, ProduceError error);
   void finish(PartitionWrite& write);
   void close_on_error() const;
@@ -70,12 +78,14 @@ class PendingProduce {
   std::vector<records::kafka::BatchRules> rules_;  // of each topic that exists and has partitions
   std::vector<PartitionWrite> writes_;
   std::vector<Missing> missing_;
+  std::unique_ptr<TransactionCoordinator::Producer> producer_;
   std::size_t undecided_ = 0;
   std::size_t refused_records_ = 0;  // that the response names
   BootTime deadline_{};
   service::Charge memory_;
 };
 
+ProducerEpoch producer_epoch_of(const log::ProducerSequence& sequence);
 std::size_t partition_count(const ProduceRequest& request);
 
 }  // namespace warren::kafka

@@ -4,6 +4,7 @@
 
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/log/sequenced_producers.h"
+#include "broker/protocols/kafka/transactions/transaction_command.h"
 
 namespace warren::kafka {
 
@@ -67,9 +68,25 @@ ProduceError unknown_partition_error() {
   return {ErrorCode::unknown_topic_or_partition, "the topic or its partition does not exist"};
 }
 
-ProduceError transactions_error() {
-  return {ErrorCode::transactional_id_authorization_failed,
-          "transactions are not supported; remove the producer's transactional.id"};
+ProduceError produce_error_of(ErrorCode error, Version version) {
+  constexpr Version first_with_abortable = 11;
+  switch (error) {
+    case ErrorCode::producer_fenced:
+      return {
+          ErrorCode::invalid_producer_epoch,
+          "the transaction has ended or timed out, or a newer producer has its transactional id"};
+    case ErrorCode::invalid_producer_id_mapping:
+      return {error, "the transactional id has expired, or has another producer id"};
+    case ErrorCode::invalid_txn_state:
+      return {version >= first_with_abortable ? ErrorCode::transaction_abortable : error,
+              "the partition is not part of an open transaction of this producer"};
+    case transactions_full:
+      return {error, "this transaction, or those of the vhost, have too many partitions"};
+    default:
+      return {ErrorCode::not_enough_replicas,
+              "the transaction's coordinator is unavailable, or is still ending the previous "
+              "transaction; send the batch again"};
+  }
 }
 
 ProduceError uncommitted_error() {

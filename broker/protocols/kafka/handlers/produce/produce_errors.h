@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/catalog/definitions.h"
+#include "broker/protocols/kafka/codec/api.h"
 #include "broker/protocols/kafka/codec/error_code.h"
 #include "broker/queue/client_command.h"
 #include "broker/records/kafka/validation.h"
@@ -21,9 +22,10 @@ struct ProduceError {
 // REQUIRES: the outcome is neither `ok` nor `repeated`.
 // `stream` is null if it has been deleted.
 ProduceError produce_error_of(const queue::Outcome& outcome, const catalog::QueueInfo* stream);
+// For an error of the transaction's coordinator.
+ProduceError produce_error_of(ErrorCode error, Version version);
 
 ProduceError unknown_partition_error();
-ProduceError transactions_error();
 // The batch was sent to its group, so it may still be stored.
 ProduceError uncommitted_error();
 

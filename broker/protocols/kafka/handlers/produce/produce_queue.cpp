@@ -5,12 +5,13 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "broker/catalog/topics/leader_epochs.h"
 #include "broker/catalog/topics/migration_marks.h"
 #include "broker/catalog/topics/topic_settings.h"
 #include "broker/log/producers.h"
-#include "broker/records/kafka/batch_head.h"
+#include "broker/protocols/kafka/handlers/transactions/producer_requests.h"
 #include "broker/service/log/converter.h"
 
 namespace warren::kafka {
@@ -27,10 +28,7 @@ struct ProducedBytes {
   std::string native;
 };
 
-ProduceError refusal_error(records::kafka::BatchRefusal refusal, std::string_view batch) {
-  const auto head = records::kafka::BatchHead::decode(batch);
-  if (refusal.fault == records::kafka::BatchFault::invalid_record && head && head->is_control())
-    return transactions_error();
+ProduceError refusal_error(records::kafka::BatchRefusal refusal) {
   return {static_cast<ErrorCode>(refusal.fault), std::move(refusal.text),
           std::move(refusal.records)};
 }
@@ -61,10 +59,34 @@ ProduceError migrating_error() {
           "the topic is being copied from Kafka; run 'warrenctl move_from' to its end"};
 }
 
+// `verdict` is that of the request's last permission.
+std::optional<ProduceError> check_transactional_write(const PendingProduce& request,
+                                                      const PartitionWrite& write, Verdict verdict,
+                                                      const catalog::Snapshot& catalog) {
+  if (!write.is_transactional) return std::nullopt;
+  constexpr ErrorCode denied = ErrorCode::transactional_id_authorization_failed;
+  if (!catalog.allows(transaction_part_level))
+    return ProduceError{denied, std::string(transactions_need_upgrade)};
+  if (request.producer() == nullptr)
+    return ProduceError{denied, "a transactional batch needs its transactional id in the request"};
+  if (verdict == Verdict::unavailable) return permission_error(verdict);
+  if (verdict == Verdict::denied)
+    return ProduceError{denied, "the user has no write permission for the transactional id"};
+  if (producer_epoch_of(*write.sequence) != request.producer()->epoch)
+    return ProduceError{ErrorCode::invalid_producer_id_mapping,
+                        "a request's transactional batches must have one producer id and epoch"};
+  return std::nullopt;
+}
+
+ProduceError alarm_error(ErrorCode code, const std::string& alarm) {
+  return {code, fmt::format("the batch was not stored, because publishers are blocked: {}", alarm)};
+}
+
 }  // namespace
 
 ProduceQueue::ProduceQueue(ConnectionContext& context)
-    : client_(context.client),
+    : context_(context),
+      client_(context.client),
       sender_(client_, *this),
       stats_(context.node(), context.vhost(), client_.login().protocol()) {}
 
@@ -90,7 +112,8 @@ PartitionWrite* ProduceQueue::seek(std::uint64_t& number) const {
 
 void ProduceQueue::add(std::shared_ptr<PendingProduce> request, const Verdicts& verdicts) {
   const std::span<PartitionWrite> writes = request->writes();
-  for (std::size_t i = writes.size(); i < verdicts.size(); ++i)
+  const std::size_t partitions = verdicts.size() - (request->producer() != nullptr ? 1 : 0);
+  for (std::size_t i = writes.size(); i < partitions; ++i)
     if (verdicts[i] != Verdict::allowed)
       request->hide_missing(i - writes.size(), permission_error(verdicts[i]));
   for (std::size_t i = 0; i < writes.size(); ++i)
@@ -98,10 +121,48 @@ void ProduceQueue::add(std::shared_ptr<PendingProduce> request, const Verdicts& 
       fail(*request, writes[i], permission_error(verdicts[i]));
     else if (is_migrating(client_.context().catalog(), writes[i].target.stream))
       fail(*request, writes[i], migrating_error());
+    else if (auto error = check_transactional_write(*request, writes[i], verdicts.back(),
+                                                    context_.catalog()))
+      fail(*request, writes[i], *std::move(error));
+  if (request->producer() != nullptr) join_transaction(request);
   request->answer_if_decided();
   if (!request->is_decided() && !client_.context().alarm().empty()) client_.on_publish_in_alarm();
   requests_.push_back(std::move(request));
   advance();
+}
+
+void ProduceQueue::join_transaction(const std::shared_ptr<PendingProduce>& request) {
+  std::vector<QueueId> streams;
+  for (const PartitionWrite& write : request->writes())
+    if (write.is_transactional && write.state != WriteState::decided)
+      streams.push_back(write.target.stream);
+  TransactionCoordinator& coordinator = transactions_of(context_).coordinator();
+  if (streams.empty() || coordinator.may_write(*request->producer(), streams)) return;
+  for (PartitionWrite& write : request->writes())
+    write.awaits_coordinator = write.is_transactional;
+  coordinator.prepare_writes(
+      *request->producer(), streams,
+      guard_.guard([this, waiting = std::weak_ptr(request)](ErrorCode error) {
+        if (const auto unanswered = waiting.lock()) on_joined(*unanswered, error);
+      }));
+}
+
+void ProduceQueue::on_joined(PendingProduce& request, ErrorCode error) {
+  for (PartitionWrite& write : request.writes())
+    if (std::exchange(write.awaits_coordinator, false) && error != ErrorCode::none &&
+        write.state != WriteState::decided)
+      fail(request, write, produce_error_of(error, request.version()));
+  advance();
+}
+
+// If this node has sent the opening, that may have failed. The retry asks the coordinator again.
+ProduceError ProduceQueue::on_missing_transaction(const PendingProduce& request) {
+  const TransactionCoordinator::Producer* producer = request.producer();
+  if (producer == nullptr || !producer->has_epoch_per_transaction)
+    return produce_error_of(ErrorCode::invalid_txn_state, request.version());
+  transactions_of(context_).coordinator().forget_writes(producer->epoch.id);
+  return {ErrorCode::not_enough_replicas,
+          "the transaction could not be opened in the partition; send the batch again"};
 }
 
 // The client's WorkBudget spreads a large request over several turns.
@@ -146,7 +207,14 @@ void ProduceQueue::on_checked(std::uint64_t number, records::kafka::BatchVerdict
 
 // Returns false if the write, which is `unsent_`, must wait.
 bool ProduceQueue::try_to_send(PartitionWrite& write) {
-  if (write.state == WriteState::checking || unsent_ >= unchecked_) return false;
+  if (write.state == WriteState::checking || write.awaits_coordinator || unsent_ >= unchecked_)
+    return false;
+  // A batch that waited would keep the connection's EndTxn waiting too.
+  if (write.is_transactional && !client_.context().alarm().empty()) {
+    fail(request_of(unsent_), write,
+         alarm_error(ErrorCode::not_enough_replicas, client_.context().alarm()));
+    return true;
+  }
   std::optional<Result<void>> admitted;
   if (!awaits_callback_)
     admitted = sender_.admit([this] {
@@ -174,7 +242,7 @@ bool ProduceQueue::try_to_send(PartitionWrite& write) {
     send(write, *std::move(verdict));
   } else {
     client_.work_budget().count_bytes(write.batch.size());
-    fail(request_of(unsent_), write, refusal_error(std::move(verdict.error()), write.batch.view()));
+    fail(request_of(unsent_), write, refusal_error(std::move(verdict.error())));
   }
   return true;
 }
@@ -209,6 +277,9 @@ void ProduceQueue::on_decided(std::uint64_t number, const queue::Outcome& outcom
     if (write->sequence) failed_.on_stored(write->target.stream, *write->sequence);
     stats_.confirmed(write->records);
     request_of(number).succeed(*write, outcome);
+  } else if (outcome == queue::Outcome{queue::OutcomeCode::rejected,
+                                       std::to_underlying(log::BatchRefusal::no_transaction)}) {
+    fail(request_of(number), *write, on_missing_transaction(request_of(number)));
   } else {
     const queue::Outcome unknown{queue::OutcomeCode::rejected,
                                  std::to_underlying(log::BatchRefusal::unknown_producer)};
@@ -229,8 +300,10 @@ void ProduceQueue::fail(PendingProduce& request, PartitionWrite& write, ProduceE
 ProduceError ProduceQueue::timeout_of(const PartitionWrite& write) const {
   if (write.state == WriteState::sent) return uncommitted_error();
   if (const std::string& alarm = client_.context().alarm(); !alarm.empty())
+    return alarm_error(ErrorCode::request_timed_out, alarm);
+  if (write.awaits_coordinator)
     return {ErrorCode::request_timed_out,
-            fmt::format("the batch was not stored, because publishers are blocked: {}", alarm)};
+            "the batch was not stored, because its transaction's coordinator has not answered"};
   if (!client_.work_budget().may_route())
     return {ErrorCode::leader_not_available,
             "the batch was not stored, because this node cannot reach a quorum of its cluster"};

@@ -39,6 +39,11 @@ class ProduceQueue final : public ConnectionPart, private service::BatchSender::
   // Moves `number` to the first write from there on, if there is one.
   PartitionWrite* seek(std::uint64_t& number) const;
 
+  // Makes the request's transactional writes wait for their coordinator, if they must.
+  void join_transaction(const std::shared_ptr<PendingProduce>& request);
+  void on_joined(PendingProduce& request, ErrorCode error);
+  ProduceError on_missing_transaction(const PendingProduce& request);
+
   void advance();
   void start_checks();
   void on_checked(std::uint64_t number, records::kafka::BatchVerdict verdict);
@@ -50,6 +55,7 @@ class ProduceQueue final : public ConnectionPart, private service::BatchSender::
   ProduceError timeout_of(const PartitionWrite& write) const;
   void drop_answered();
 
+  ConnectionContext& context_;
   service::Client& client_;
   service::BatchSender sender_;
   service::ChannelStats stats_;

@@ -1,0 +1,80 @@
+#include "broker/protocols/kafka/coordinator/transaction_worker.h"
+
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/protocols/kafka/coordinator/transaction_markers.h"
+#include "broker/protocols/kafka/groups/field_codec.h"
+#include "broker/protocols/kafka/transactions/transaction_part.h"
+#include "broker/protocols/kafka/transactions/transaction_watch.h"
+
+namespace warren::kafka {
+
+namespace {
+
+// Leaders repeat their reports, so it ignores the outcomes of its commands.
+class TransactionWorker final : public service::PartWorker, private service::GroupSink {
+ public:
+  explicit TransactionWorker(const Ports& ports)
+      : ports_{ports.reactor, ports.groups, ports.definitions}, markers_(ports_) {}
+
+  void take(GroupId source, std::any work) override {
+    auto& due = std::any_cast<TransactionWorkDue&>(work);
+    for (const TransactionalId& id : due.unmarked)
+      mark(source, id);
+    for (TransactionCommand& command : due.commands)
+      submit(source, std::move(command));
+  }
+
+ private:
+  void mark(GroupId host, const TransactionalId& id) {
+    // An older catalog would take a new stream for a deleted one.
+    if (ports_.definitions.catalog()->index() < id.catalog_index) return;
+    if (!marking_.insert(id.transaction).second) return;
+    Markers markers{id.transaction, id.marker_epoch, id.is_committed(), id.participants.streams};
+    for (const std::string& group : id.participants.groups)
+      markers.groups.push_back({id.key.vhost, id.key.vhost_id, group});
+    const transaction_query::Marked marked{id.key, id.transaction};
+    markers_.send(markers, [this, host, marked](bool are_applied) {
+      marking_.erase(marked.transaction);
+      if (are_applied) complete(host, marked);
+    });
+  }
+
+  void complete(GroupId host, const transaction_query::Marked& marked) {
+    submit(host, {marked.key, transaction_action::Complete{marked.transaction}});
+    ports_.groups.ask(
+        host,
+        queue_group::PartQuery{transaction_part_id, Bytes(encode_fields(TransactionQuery(marked)))},
+        [](const auto&) {});
+  }
+
+  void submit(GroupId host, TransactionCommand command) {
+    if (key_ == 0) key_ = ports_.groups.open(this);
+    command.set_catalog(*ports_.definitions.catalog());
+    std::vector<queue::ClientCommand> commands;
+    commands.emplace_back(queue::PartCommand{
+        {key_, ++last_tag_}, transaction_part_id, encode_transaction_command(command)});
+    ports_.groups.submit(host, std::move(commands));
+  }
+
+  void on_outcomes(std::span<const queue::CommandOutcome>) override {}
+
+  const CoordinatorPorts ports_;
+  MarkerSender markers_;
+  std::set<TransactionNumber> marking_;
+  std::uint64_t key_ = 0, last_tag_ = 0;
+};
+
+}  // namespace
+
+service::PartDefinition transaction_part_definition() {
+  return {TransactionPart::type(),
+          [](const service::PartWorker::Ports& ports) -> std::unique_ptr<service::PartWorker> {
+            return std::make_unique<TransactionWorker>(ports);
+          }};
+}
+
+}  // namespace warren::kafka

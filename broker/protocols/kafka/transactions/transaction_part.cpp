@@ -1,0 +1,36 @@
+#include "broker/protocols/kafka/transactions/transaction_part.h"
+
+#include <utility>
+
+#include "broker/protocols/kafka/transactions/transaction_watch.h"
+#include "broker/queue_group/leader/leader_config.h"
+
+namespace warren::kafka {
+
+queue_group::PartType TransactionPart::type() {
+  return {.id = transaction_part_id,
+          .level = transaction_part_level,
+          .key_prefixes = transaction_key_prefix,
+          .make = [](const queue_group::PartHost&) -> std::unique_ptr<ReplicatedPart> {
+            return std::make_unique<TransactionPart>();
+          }};
+}
+
+queue::Outcome TransactionPart::apply(const queue::PartCommand& command,
+                                      const queue_group::PartContext& context) {
+  const auto decoded = decode_transaction_command(command.payload);
+  if (!decoded) return TransactionOutcome{ErrorCode::invalid_request}.encode();
+  return table_.apply(*decoded, context).encode();
+}
+
+std::unique_ptr<queue_group::PartLeader> TransactionPart::lead(const queue_group::LedGroup& group,
+                                                               queue::StampClock clock) const {
+  const auto report = [&group](TransactionWorkDue work) {
+    group.tell(queue_group::PartWorkDue{transaction_part_id, std::move(work)});
+  };
+  return std::make_unique<TransactionWatch>(
+      table_, clock,
+      TransactionWatch::Ports{report, [&group] { return group.ports.wall_offset(); }});
+}
+
+}  // namespace warren::kafka
