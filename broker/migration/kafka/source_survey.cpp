@@ -22,7 +22,6 @@ namespace {
 
 constexpr std::size_t topics_per_settings_query = 200;
 constexpr std::int32_t read_operation_bit = 1 << 3;
-constexpr std::int16_t unstable_offset_commit = 88;
 
 using SomeTopics = std::span<const std::reference_wrapper<TopicCopy>>;
 
@@ -207,7 +206,7 @@ Outcome<SourceGroup> read_source_group(KafkaClient& client, const KafkaPlan& pla
   for (const auto& topic : reply->only.topics) {
     if (!plan.selects(topic.name)) continue;
     for (const auto& one : topic.partitions) {
-      if (std::to_underlying(one.error) == unstable_offset_commit)
+      if (one.error == KafkaError::unstable_offset_commit)
         group.is_active = true;
       else if (one.error != KafkaError::none)
         return failed(one.error);

@@ -44,6 +44,7 @@ Outcome<> StreamCopy::try_pass(const std::function<bool(std::uint64_t)>& keep_go
   const auto measured = source_->measure();
   if (!measured || !*measured) return without_value(measured);
   const StreamSource::Extent extent = **measured;
+  pass.open_transaction = extent.open_transaction;
   if (ends_.warren == nullptr) read_tracking();
   if (Outcome<> opened = sink_->open(tracking_ ? tracking_->writers : NamedNumbers()); !opened)
     return opened;

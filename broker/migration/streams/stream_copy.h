@@ -23,6 +23,7 @@ class StreamCopy {
   struct Pass {
     std::uint64_t found = 0, copied = 0;  // the first also counts offsets without a record
     std::optional<Discrepancy> discrepancy;
+    std::optional<std::uint64_t> open_transaction;  // at which the copy ends
   };
 
   StreamCopy(StreamJob job, Ends ends);

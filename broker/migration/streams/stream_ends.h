@@ -20,6 +20,7 @@ class StreamSource {
     std::uint64_t first = 0;
     std::uint64_t end = 0;  // a lower bound
     bool is_from_leader = true;
+    std::optional<std::uint64_t> open_transaction{};  // the first offset of the oldest one
   };
 
   virtual ~StreamSource() = default;

@@ -239,6 +239,10 @@ void StreamTransfer::copy(const std::vector<Queue>& queues, Verify verify, Round
     StreamCopy::Pass pass = copy_of(queue)->run_pass(options_.keep_going, queue.listed_messages);
     result.found += pass.found;
     result.left += pass.copied > 0;
+    if (!pass.discrepancy && pass.open_transaction && verify == Verify::nothing_left)
+      pass.discrepancy = {fmt::format(
+          "it has an open transaction at offset {}. End that, and run the command again",
+          *pass.open_transaction)};
     if (!pass.discrepancy) continue;
     if (verify == Verify::no) result.missed += pass.found - std::min(pass.found, pass.copied);
     result.discrepancies[{queue.vhost, queue.name}] = *std::move(pass.discrepancy);

@@ -72,14 +72,17 @@ Outcome<std::optional<StreamSource::Extent>> measure_at_warren(const Api& api,
   if (response->status == 404) return std::nullopt;
   const auto first = count_at(response->body, "first"), end = count_at(response->body, "end");
   if (!first || !end) return std::unexpected(api.error_of(path, *response));
-  return StreamSource::Extent{*first, *end};
+  StreamSource::Extent extent{*first, *end};
+  if (const auto stable = count_at(response->body, "stable"); stable != end)
+    extent.open_transaction = stable;
+  return extent;
 }
 
 Outcome<std::optional<StreamSource::Extent>> WarrenSource::measure() {
-  const auto extent = measure_at_warren(api_, stream_);
+  auto extent = measure_at_warren(api_, stream_);
   if (extent && *extent) {
     start_ = (*extent)->first;
-    end_ = (*extent)->end;
+    end_ = (*extent)->end = (*extent)->open_transaction.value_or((*extent)->end);
   }
   return extent;
 }

@@ -1,6 +1,6 @@
-// The endpoints from which `warrenctl move_from` reads a stream as it is stored. A page of rows is
+// The endpoints from which `warrenctl move_from` reads a stream's committed rows. A page is
 //
-//   varint   the end offset, as far as the replica that was read knows
+//   varint   the stable offset, as far as the replica that was read knows
 //   rows     each a queue::IndexRecord and its saved content, with the whole body
 #include <array>
 #include <boost/json/object.hpp>
@@ -11,6 +11,7 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/log/batch_header.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/backup/backup.h"
 #include "broker/protocols/http/catalog_change.h"
@@ -18,6 +19,7 @@
 #include "broker/protocols/http/server/request_memory.h"
 #include "broker/protocols/http/warning.h"
 #include "broker/queue/backup/backup_records.h"
+#include "broker/records/kafka/batch_head.h"
 #include "broker/service/log/log.h"
 #include "broker/service/reactor_context.h"
 
@@ -40,6 +42,7 @@ std::expected<QueueId, Response> stream_to_copy(const Context& context, const Re
   return stream->id;
 }
 
+// With `stable`, it answers with 503 while a transaction is open.
 awaitable<Response> get_stream_bounds(Context& context, Request request) {
   const auto stream = stream_to_copy(context, request);
   if (!stream) co_return stream.error();
@@ -47,8 +50,11 @@ awaitable<Response> get_stream_bounds(Context& context, Request request) {
     context.service()->log().bounds(*stream, std::move(done));
   });
   if (!bounds) co_return refusal(bounds.error());
-  co_return Response{
-      200, boost::json::object{{"first", bounds->first.value}, {"end", bounds->end.value}}};
+  if (request.query_value("stable") && bounds->unstable > 0)
+    co_return refusal({ReplyCode::internal_error, "a transaction is still open in the stream"});
+  co_return Response{200, boost::json::object{{"first", bounds->first.value},
+                                              {"end", bounds->end.value},
+                                              {"stable", bounds->stable().value}}};
 }
 
 awaitable<std::expected<std::string, Response>> joined_body(Context& context, GroupId group,
@@ -71,6 +77,26 @@ awaitable<std::expected<std::string, Response>> joined_body(Context& context, Gr
   co_return body;
 }
 
+// A copy gets no markers, so a committed batch becomes an ordinary one.
+void encode_without_transaction(ByteWriter& out, queue::Content content) {
+  using records::kafka::BatchHead;
+  auto header = log::BatchHeader::decode(content.native);
+  auto head = header && header->is_transactional ? BatchHead::decode(content.body) : std::nullopt;
+  if (!head) return queue::encode_saved_content(out, content);
+  head->attributes &= static_cast<std::uint16_t>(~BatchHead::transactional_bit);
+  head->producer_id = head->base_sequence = head->producer_epoch = -1;
+  std::string body(content.body);
+  records::kafka::replace_head(body, *head);
+  header->checksum = head->checksum;
+  header->is_transactional = header->is_resuming = false;
+  header->sequence.reset();
+  header->truncated_at = 0;
+  const std::string native = header->encode();
+  content.native = native;
+  content.body = body;
+  queue::encode_saved_content(out, content);
+}
+
 awaitable<Response> get_stream_rows(Context& context, Request request) {
   const std::string text = request.query_value("from").value_or("");
   std::uint64_t from = 0;
@@ -90,7 +116,7 @@ awaitable<Response> get_stream_rows(Context& context, Request request) {
       [&](Done<service::LogPage> done) { context.service()->log().read(read, std::move(done)); });
   if (!page) co_return refusal(page.error());
   ByteWriter out;
-  out.varint(page->end.value);
+  out.varint(page->stable().value);
   for (const service::LogItem& item : page->items) {
     queue::Content content = item.content;
     std::expected<std::string, Response> body;
@@ -110,7 +136,7 @@ awaitable<Response> get_stream_rows(Context& context, Request request) {
         .time = has_own_time ? item.row.arrived.value : item.row.timestamp_ms,
         .records = item.row.records};
     record.encode(out);
-    queue::encode_saved_content(out, content);
+    encode_without_transaction(out, content);
   }
   Response response;
   response.headers.emplace_back("Content-Type", "application/octet-stream");
