@@ -20,9 +20,10 @@ constexpr Milliseconds epoch_retry_interval{1000}, epoch_lease_interval{50};
 // A removed member would read records twice until its next heartbeat, usually within 3 seconds.
 constexpr Milliseconds removal_notice{4000};
 
-// Only other protocols can have written since, so a topic of Kafka's clients needs no clock.
+// Kafka's producers cannot have written since, so their batches need no clock.
 bool follows_truncation(const service::LogItem& item, Stamp time) {
-  return format_of(item.content.native) != NativeFormat::record_batch &&
+  return (format_of(item.content.native) != NativeFormat::record_batch ||
+          item.row.kind == log::RowKind::marker) &&
          item.row.timestamp_ms >= time.value;
 }
 
@@ -33,6 +34,7 @@ EpochStarter::EpochStarter(const CoordinatorPorts& ports, service::Log& log,
     : definitions_(ports.definitions),
       log_(log),
       channel_(ports),
+      transactions_(ports),
       streams_(std::move(streams)),
       done_(std::move(done)),
       timer_(ports.reactor) {
@@ -70,7 +72,8 @@ void EpochStarter::search(const TruncatedStream& stream, Ordinal low, Ordinal hi
              .from = probe,
              .max_bytes = 0,
              .waits = false,
-             .obeys_pause = false},
+             .obeys_pause = false,
+             .isolation = service::Isolation::uncommitted},
             guard_.guard(on_page));
 }
 
@@ -92,10 +95,17 @@ void EpochStarter::truncate_groups() {
         stream != nullptr && catalog::awaits_epoch(catalog, *stream))
       truncate.ends[start.stream] = static_cast<std::int64_t>(start.offset.value);
   if (truncate.ends.empty()) return finish();
-  unanswered_ = catalog::bootstrap_group_count(catalog);
-  for (std::uint32_t host = 1; host <= unanswered_; ++host)
-    channel_.send_to(GroupId(host), {.action = truncate},
-                     [this, host](GroupOutcome outcome) { on_truncated(GroupId(host), outcome); });
+  for (GroupId host(catalog::bootstrap_group_count(catalog)); host; --host.value) {
+    ++unanswered_;
+    channel_.send_to(host, {.action = truncate},
+                     [this, host](GroupOutcome outcome) { on_truncated(host, outcome); });
+    if (is_restore()) continue;
+    // Any command tells a coordinator of the recovery: see TransactionCommand::recovery.
+    ++unanswered_;
+    transactions_.send_to(
+        host, transaction_action::Barrier(),
+        [this, host](TransactionOutcome outcome) { on_truncated(host, {outcome.error}); });
+  }
 }
 
 // A Raft group that does not answer may have members, unless it has failed or Kafka is not in use.

@@ -1,6 +1,6 @@
 // Starts the new leader epoch of truncated streams: it finds the first new offsets, sets the groups
-// back to them, and commits them. Lives on the reactor of its ports.
-// docs/internals/decisions/0063-leader-epochs.md.
+// back to them, and commits them. After a forced recovery, it also fences all transactions. Lives
+// on the reactor of its ports. docs/internals/decisions/0063-leader-epochs.md.
 #pragma once
 
 #include <cstddef>
@@ -10,6 +10,7 @@
 #include "broker/base/done.h"
 #include "broker/catalog/topics/epoch_table.h"
 #include "broker/protocols/kafka/coordinator/group_channel.h"
+#include "broker/protocols/kafka/coordinator/transaction_coordinator.h"
 #include "broker/runtime/timer.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/log/log.h"
@@ -43,6 +44,7 @@ class EpochStarter {
   service::Definitions& definitions_;
   service::Log& log_;
   GroupChannel channel_;
+  TransactionCoordinator transactions_;
   const std::vector<TruncatedStream> streams_;
   Done<void> done_;
   std::size_t next_ = 0, unanswered_ = 0;
