@@ -16,6 +16,8 @@ inline constexpr char last_backup_parameter[] = "backup/last";
 inline constexpr char transfer_pause_parameter[] = "backup/pause";
 // While its value keeps changing, the cleaner leaves compacted topics alone. It is never deleted.
 inline constexpr char cleaner_pause_parameter[] = "backup/cleaner";
+// While it exists, Kafka's DeleteRecords is refused. It is renewed like transfer_pause_parameter.
+inline constexpr char trim_pause_parameter[] = "backup/trims";
 
 // It exists while a full restore runs, which keeps changing its value. The nodes delete it if that
 // stops.
@@ -24,6 +26,10 @@ inline constexpr char restore_lease_parameter[] = "restore/lease";
 // adds the member below, in seconds since the epoch.
 inline constexpr char restore_journal_prefix[] = "restore/journal/";
 inline constexpr char restore_journal_time[] = "written_at";
+
+inline bool are_trims_paused(const Snapshot& catalog) {
+  return catalog.parameters().find({"", internal_component, trim_pause_parameter}) != nullptr;
+}
 
 // Null unless transfers are paused.
 inline const ParameterInfo* transfer_pause(const Snapshot& catalog) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <utility>
 
@@ -116,17 +117,20 @@ Checked<> BackupWriter::write_index(GroupCopier& group, std::string_view kind,
   std::map<std::uint64_t, std::uint64_t> unreadable;  // messages by queue id
   LateArrivals late(paused_at);
   const Checked<> done =
-      group.listing().for_each_record([&](const queue::IndexRecord& record) -> Checked<> {
+      group.listing().for_each_record([&](queue::IndexRecord record) -> Checked<> {
+        group.cut().apply(record);
         const bool is_route = record.kind == queue::IndexRecord::Kind::dead_letter_route;
         if (is_route) define_deleted_queue(record, number);
         if (is_route || !defined_.contains(record.queue.value)) return {};
         if (defined_.at(record.queue.value).is_stream && late.excludes(record)) return {};
         const auto presence = presence_of(record, group, files);
         if (!presence) return std::unexpected(presence.error());
-        if (*presence == Presence::unreadable) unreadable[record.queue.value] += record.messages();
+        if (*presence == Presence::unreadable && record.row_kind == log::RowKind::records)
+          unreadable[record.queue.value] += record.messages();
         if (*presence != Presence::stored) return {};
         messages_ += record.messages();
-        has_batches_ |= record.records > 1;
+        if (record.records > 1) format_ = std::max(format_, Folder::batch_format);
+        if (record.row_kind != log::RowKind::records) format_ = Folder::transaction_format;
         ByteWriter out;
         record.encode(out);
         return writer->append(out.str());
@@ -158,7 +162,7 @@ void BackupWriter::omit_group(const std::string& name, const std::string& reason
 }
 
 Checked<std::string> BackupWriter::commit(json::object manifest) {
-  if (has_batches_) manifest["format"] = Folder::batch_format;
+  manifest["format"] = format_;
   manifest["definitions"] = definitions_;
   manifest["messages"] = messages_;
   manifest["indexes"] = indexes_;

@@ -55,7 +55,7 @@ class BackupWriter {
   boost::json::array indexes_, deleted_queues_;
   std::vector<Omission> omissions_;
   std::uint64_t messages_ = 0;
-  bool has_batches_ = false;  // of several records
+  std::int64_t format_ = Folder::first_format;
 };
 
 }  // namespace warren::ctl::backup

@@ -3,6 +3,7 @@
 // end if the cluster is unavailable, so the caller must check afterwards that nothing was cleaned.
 #pragma once
 
+#include <cstdint>
 #include <future>
 #include <thread>
 
@@ -15,11 +16,13 @@ class CleanerPause {
   explicit CleanerPause(const Options& options) : options_(options) {}
   ~CleanerPause();
 
-  enum class Scope : bool { all, only_regrouping };
+  // `only_trims` pauses Kafka's DeleteRecords instead, and ends with this object.
+  enum class Scope : std::uint8_t { all, only_regrouping, only_trims };
   Checked<> begin(Scope scope);  // REQUIRES: it is called once
 
  private:
   const Options& options_;
+  Scope scope_ = Scope::all;
   std::promise<void> stop_;
   std::thread renewer_;
 };

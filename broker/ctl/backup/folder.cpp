@@ -114,7 +114,7 @@ Checked<boost::json::object> Folder::manifest(const std::string& name) const {
         fmt::format("{}: the file or its {} is damaged", file.string(), manifest_checksum_file));
   boost::json::value parsed = json_util::parsed(*text);
   if (const auto format = integer_at(parsed, "format");
-      format < first_format || format > batch_format)
+      format < first_format || format > transaction_format)
     return failure(fmt::format("{}: this version of warrenctl cannot read format {}", file.string(),
                                integer_at(parsed, "format")));
   return std::move(parsed.get_object());

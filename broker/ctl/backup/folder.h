@@ -16,8 +16,8 @@ namespace warren::ctl::backup {
 
 class Folder {
  public:
-  // A manifest has the first format unless it names the second, which released versions refuse.
-  static constexpr std::int64_t first_format = 1, batch_format = 2;
+  // A manifest has the lowest format that fits its records, so that older versions can read it.
+  static constexpr std::int64_t first_format = 1, batch_format = 2, transaction_format = 3;
 
   static Checked<Folder> open_to_read(const Path& path);
   // Creates it if necessary, and begins a new backup.

@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "broker/ctl/progress.h"
+#include "broker/queue/backup/saved_state.h"
+#include "broker/queue/part_id.h"
 
 namespace warren::ctl::backup {
 
@@ -164,16 +166,37 @@ Checked<std::size_t> GroupCopier::store_page(std::string_view page,
   return count;
 }
 
-Checked<> GroupCopier::copy_state(FileWriter& file) {
-  queue::BackupRead request{queue::BackupRead::What::state};
+// A cursor begins with the id of a part. Commits wait for the offsets, so those are not throttled.
+Checked<> GroupCopier::copy_state(State wanted, FileWriter& file) {
+  const bool wants_offsets = wanted == State::group_offsets;
+  const std::string start(wants_offsets ? 1 : 0, static_cast<char>(queue::topic_group_part_id));
+  queue::BackupRead request{queue::BackupRead::What::state, start};
   do {
-    const auto page = reader_.read(request, request.cursor.empty());
+    const auto page = reader_.read(request, request.cursor == start);
     if (!page) return std::unexpected(page.error());
     request.cursor = page->cursor;
-    if (auto done = file.append(page->data); !done) return done;
-    throttle_.rest();
-  } while (!request.cursor.empty());
+    ByteWriter kept;
+    for (ByteReader in(page->data); !in.at_end();) {
+      const auto state = queue::SavedState::decode(in);
+      if (!state) return malformed_answer();
+      if ((state->part == queue::topic_group_part_id) == wants_offsets) state->encode(kept);
+    }
+    if (auto done = file.append(kept.str()); !done) return done;
+    if (!wants_offsets) throttle_.rest();
+  } while (!request.cursor.empty() && request.cursor.starts_with(start));
   reader_.release();
+  return {};
+}
+
+Checked<> GroupCopier::read_cut() {
+  const auto page = reader_.read({queue::BackupRead::What::open_transactions}, true);
+  if (!page) return std::unexpected(page.error());
+  cut_ = {page->applied, {}};
+  for (ByteReader in(page->data); !in.at_end();) {
+    const QueueId stream(in.varint());
+    cut_.open.emplace(stream, in.varint());
+    if (!in.ok()) return malformed_answer();
+  }
   return {};
 }
 

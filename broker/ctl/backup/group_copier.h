@@ -13,6 +13,7 @@
 #include "broker/ctl/backup/group_listing.h"
 #include "broker/ctl/backup/group_reader.h"
 #include "broker/ctl/backup/throttle.h"
+#include "broker/ctl/backup/transaction_cut.h"
 
 namespace warren::ctl::backup {
 
@@ -26,12 +27,16 @@ class GroupCopier {
   Checked<std::uint64_t> list(queue::BackupRead::What what);
   // Copies those contents, except the unreadable ones and those that were deleted meanwhile.
   Checked<> copy();
-  // Appends the group's encoded SavedStates.
-  Checked<> copy_state(FileWriter& file);
+  // Appends the group's encoded SavedStates: the offsets of Kafka's groups, or all others.
+  enum class State : bool { group_offsets, others };
+  Checked<> copy_state(State wanted, FileWriter& file);
+  // Replaces cut(). REQUIRES: the cluster has feature level 5.
+  Checked<> read_cut();
 
   GroupReader& reader() { return reader_; }
   GroupListing& listing() { return *listing_; }  // REQUIRES: list() has succeeded
   ContentStore& store() { return store_; }
+  const TransactionCut& cut() const { return cut_; }
   bool is_unreadable(EntryIndex entry) const { return unreadable_.contains(entry); }
   std::uint64_t copied_bytes() const { return copied_bytes_; }
 
@@ -49,6 +54,7 @@ class GroupCopier {
   GroupReader reader_;
   ContentStore store_;
   std::optional<GroupListing> listing_;
+  TransactionCut cut_;
   std::set<EntryIndex> unreadable_;
   std::uint64_t missing_bytes_ = 0, copied_bytes_ = 0;
 };

@@ -11,6 +11,7 @@
 
 #include "broker/ctl/backup/backup_writer.h"
 #include "broker/ctl/backup/cleaner_pause.h"
+#include "broker/ctl/backup/commit_hold.h"
 #include "broker/ctl/backup/transfer_pause.h"
 #include "broker/ctl/progress.h"
 
@@ -25,6 +26,10 @@ constexpr int max_pauses = 10;
 constexpr std::uint64_t small_rest_bytes = 16u << 20;  // worth no pass of its own
 // For the confirms and acknowledgements of the transfers that are under way when a pause begins.
 constexpr std::chrono::milliseconds finishing_time{200};
+// Well below the 10 seconds after which a transaction of Kafka Streams times out. Each further
+// attempt gets this much more.
+constexpr std::chrono::seconds commit_hold_step{3};
+constexpr int max_commit_holds = 6;
 
 // A restore leaves the messages of these queues alone.
 void mark_other_groups(std::int64_t group, Reply& definitions) {
@@ -48,14 +53,15 @@ class BackupRun {
     if (done && has_regrouping_)
       done = cleaner_pause_.emplace(options_).begin(CleanerPause::Scope::only_regrouping);
     if (done) done = copy_ahead();
-    if (done) done = copy_state();
     if (done) done = pause_cleaner();
+    if (done) done = copy_state();
     if (done) done = copy_queues();
     if (done) done = write_indexes("queues");
     has_queues_ = true;
     if (done) done = list_and_copy(What::streams);
     if (done) done = check_cleaner();
     cleaner_pause_.reset();
+    trim_pause_.reset();
     if (done) done = write_indexes("streams");
     if (done) done = find_groups();  // checks that this is still the same cluster
     if (!done) return std::unexpected(done.error());
@@ -115,6 +121,7 @@ class BackupRun {
     has_cleaner_ = at(*cluster, "has_batches") == true;
     has_compacted_topics_ = at(*cluster, "has_compacted_topics") == true;
     has_regrouping_ = at(*cluster, "has_regrouping") == true;
+    has_transactions_ = at(*cluster, "has_transactions") == true;
     manifest_["cluster_id"] = id;
     manifest_["cluster_name"] = at(*cluster, "cluster_name");
     for (const json::value& group : items_at(*cluster, "groups"))
@@ -171,14 +178,55 @@ class BackupRun {
     }
   }
 
+  // Returns a new file for the state, which has the offsets of Kafka's groups.
+  Checked<FileWriter> read_cut() {
+    auto writer = folder_.begin_file();
+    if (!writer) return writer;
+    const Checked<> done = for_each_group([&](GroupCopier& group) {
+      const Checked<> copied = group.copy_state(GroupCopier::State::group_offsets, *writer);
+      return copied && has_transactions_ ? group.read_cut() : copied;
+    });
+    if (!done) return std::unexpected(done.error());
+    return writer;
+  }
+
+  Checked<> begin_hold(CommitHold& hold) {
+    Checked<> done =
+        for_each_group([&](GroupCopier& one) { return hold.begin(one.reader().name()); });
+    // After its next commit, Kafka Streams would delete records that the saved offsets precede.
+    if (done && hold.has_seen_commits() && !trim_pause_)
+      done = trim_pause_.emplace(options_).begin(CleanerPause::Scope::only_trims);
+    return done ? find_groups() : done;
+  }
+
+  Checked<FileWriter> cut_between_commits() {
+    for (int attempt = 1; attempt <= max_commit_holds; ++attempt) {
+      CommitHold hold(options_, attempt * commit_hold_step);
+      Checked<> done = begin_hold(hold);
+      if (!done) return std::unexpected(done.error());
+      auto writer = read_cut();
+      if (!writer) return writer;
+      done = for_each_group([&](GroupCopier& one) { return hold.end(one.reader().name()); });
+      if (!done) return std::unexpected(done.error());
+      // An unavailable group gets no markers, and makes the backup incomplete in any case.
+      if (!unavailable_.empty() && !hold.has_all_markers()) return writer;
+      if (hold.has_lasted() && hold.has_all_markers()) return writer;
+      say(options_, "Kafka's transactions did not pause: trying again");
+    }
+    return failure(
+        "the commits of Kafka's transactions cannot be paused: check warrenctl diagnose, and run "
+        "the backup again when the cluster is stable",
+        exit_unavailable);
+  }
+
   // The state must not be newer than the messages. A queue would otherwise remember the key of a
   // message that the backup lacks, and a will that was sent meanwhile could be in neither.
   Checked<> copy_state() {
     if (!taken_.has_state) return {};
-    auto writer = folder_.begin_file();
+    auto writer = has_transactions_ && !only_group_ ? cut_between_commits() : read_cut();
     if (!writer) return std::unexpected(writer.error());
-    const Checked<> done =
-        for_each_group([&](GroupCopier& group) { return group.copy_state(*writer); });
+    const Checked<> done = for_each_group(
+        [&](GroupCopier& group) { return group.copy_state(GroupCopier::State::others, *writer); });
     if (!done || writer->size() == 0) return done;
     auto file = Folder::end_file(*writer, "state.records");
     if (!file) return std::unexpected(file.error());
@@ -187,11 +235,13 @@ class BackupRun {
   }
 
   // The cleaner gives batches new ids, and removes records in favour of later ones that the backup
-  // leaves out. It must therefore rest from before the pause until the streams are copied.
+  // leaves out. It must therefore rest from before the cut until the streams are copied.
   Checked<> pause_cleaner() {
     if (!has_cleaner_) return {};
     if (auto done = find_groups(); !done || !has_compacted_topics_) return done;
-    return cleaner_pause_.emplace(options_).begin(CleanerPause::Scope::all);
+    const Checked<> done = cleaner_pause_.emplace(options_).begin(CleanerPause::Scope::all);
+    if (done && has_transactions_) std::this_thread::sleep_for(finishing_time);
+    return done;
   }
 
   Checked<> check_cleaner() {
@@ -200,7 +250,8 @@ class BackupRun {
       const auto page = group.reader().read({What::last_cleaning}, true);
       if (!page) return std::unexpected(page.error());
       const std::string& name = group.reader().name();
-      if (EntryIndex(ByteReader(page->data).varint()) <= paused_at_.at(name)) return {};
+      const EntryIndex since = group.cut().entry ? group.cut().entry : paused_at_.at(name);
+      if (EntryIndex(ByteReader(page->data).varint()) <= since) return {};
       return failure(fmt::format(
           "a stream in group {} was rewritten while it was copied: run the backup again", name));
     });
@@ -285,7 +336,8 @@ class BackupRun {
   std::map<std::string, GroupCopier> groups_;
   std::map<std::string, Unavailable> unavailable_;  // groups
   std::optional<TransferPause> pause_;
-  std::optional<CleanerPause> cleaner_pause_;
+  std::optional<CleanerPause> cleaner_pause_, trim_pause_;
+  bool has_transactions_ = false;
   bool has_cleaner_ = false, has_compacted_topics_ = false, has_regrouping_ = false;
   std::map<std::string, EntryIndex> paused_at_;  // by group: the last entry seen during the pause
   bool has_queues_ = false;

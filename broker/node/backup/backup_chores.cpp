@@ -9,7 +9,8 @@ namespace warren {
 
 void BackupChores::poll(const catalog::Snapshot& catalog, const runtime::Scheduler& clock,
                         CatalogWriter& writer) {
-  if (is_pause_abandoned(catalog, clock.now())) writer.erase(catalog::transfer_pause_parameter);
+  for (Pause* pause : {&transfers_, &trims_})
+    if (pause->is_abandoned(catalog, clock.now())) writer.erase(pause->parameter);
   for (auto& [subject, command] : restores_.due(catalog, clock.now(), clock.wall_ms())) {
     if (writer.is_writing(subject)) continue;
     runtime::log_warning("deleting {}, which an interrupted restore has left behind", subject);
@@ -17,13 +18,14 @@ void BackupChores::poll(const catalog::Snapshot& catalog, const runtime::Schedul
   }
 }
 
-// A backup renews its pause of transfers every two seconds, until it crashes or is disconnected.
-bool BackupChores::is_pause_abandoned(const catalog::Snapshot& catalog, BootTime now) {
+// A backup renews its pauses every two seconds, until it crashes or is disconnected.
+bool BackupChores::Pause::is_abandoned(const catalog::Snapshot& catalog, BootTime now) {
   constexpr Milliseconds abandoned_pause_after{10'000};
-  const catalog::ParameterInfo* pause = catalog::transfer_pause(catalog);
+  const catalog::ParameterInfo* pause =
+      catalog.parameters().find({"", catalog::internal_component, parameter});
   if (pause == nullptr) return false;
-  if (std::exchange(pause_value_, pause->value) != pause->value) pause_renewed_ = now;
-  return now >= pause_renewed_ + abandoned_pause_after;
+  if (std::exchange(value, pause->value) != pause->value) renewed = now;
+  return now >= renewed + abandoned_pause_after;
 }
 
 }  // namespace warren

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "broker/catalog/backup_parameters.h"
 #include "broker/node/backup/restore_cleanup.h"
 #include "broker/node/jobs/catalog_writer.h"
 
@@ -15,10 +16,15 @@ class BackupChores {
             CatalogWriter& writer);
 
  private:
-  bool is_pause_abandoned(const catalog::Snapshot& catalog, BootTime now);
+  struct Pause {
+    const char* parameter = nullptr;
+    std::string value{};
+    BootTime renewed{0};
 
-  std::string pause_value_;
-  BootTime pause_renewed_{0};
+    bool is_abandoned(const catalog::Snapshot& catalog, BootTime now);
+  };
+
+  Pause transfers_{catalog::transfer_pause_parameter}, trims_{catalog::trim_pause_parameter};
   RestoreCleanup restores_;
 };
 

@@ -78,6 +78,7 @@ constexpr std::array route_tables{
     &restore_routes,
     &restore_state_routes,
     &restore_topic_routes,
+    &backup_transaction_routes,
     &restore_tracking_routes,
     &stream_row_routes,
     &kafka_migration_routes,

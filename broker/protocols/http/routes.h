@@ -133,6 +133,7 @@ std::span<const Route> restore_routes();
 std::span<const Route> saved_state_routes();
 std::span<const Route> restore_state_routes();
 std::span<const Route> restore_topic_routes();
+std::span<const Route> backup_transaction_routes();
 std::span<const Route> restore_tracking_routes();
 std::span<const Route> stream_row_routes();
 std::span<const Route> kafka_migration_routes();

@@ -18,6 +18,9 @@ constexpr std::uint64_t index_parts_bit = 1u << index_fields.size();
 constexpr std::uint64_t index_text_bit = index_parts_bit << 1;
 constexpr std::uint64_t index_records_bit = index_text_bit << 1;
 constexpr std::uint64_t index_removed_bit = index_records_bit << 1;
+// Versions without transactions refuse these. They would otherwise save aborted records as others.
+constexpr std::uint64_t index_row_kind_bit = index_removed_bit << 1;
+constexpr std::uint64_t index_transaction_bit = index_row_kind_bit << 1;
 
 constexpr std::uint8_t saved_dead_letter = 1, saved_bcc = 2, saved_native = 4;
 // Versions without batches refuse this flag. They would otherwise take a batch for a message.
@@ -40,7 +43,9 @@ void IndexRecord::encode(ByteWriter& out) const {
   put_saved_id(out, id);
   std::uint64_t present =
       (parts.empty() ? 0 : index_parts_bit) | (text.empty() ? 0 : index_text_bit) |
-      (records == 1 ? 0 : index_records_bit) | (removed == 0 ? 0 : index_removed_bit);
+      (records == 1 ? 0 : index_records_bit) | (removed == 0 ? 0 : index_removed_bit) |
+      (row_kind == log::RowKind::records ? 0 : index_row_kind_bit) |
+      (transaction == 0 ? 0 : index_transaction_bit);
   for (std::size_t i = 0; i < index_fields.size(); ++i)
     if (this->*index_fields[i] != 0) present |= 1u << i;
   out.varint(present);
@@ -54,6 +59,8 @@ void IndexRecord::encode(ByteWriter& out) const {
   if (!text.empty()) out.string(text);
   if (records != 1) out.varint(records);
   if (removed != 0) out.varint(removed);
+  if (row_kind != log::RowKind::records) out.u8(std::to_underlying(row_kind));
+  if (transaction != 0) out.varint(transaction);
 }
 
 std::optional<IndexRecord> IndexRecord::decode(ByteReader& in) {
@@ -67,8 +74,10 @@ std::optional<IndexRecord> IndexRecord::decode(ByteReader& in) {
   if ((present & index_text_bit) != 0) record.text = in.string();
   const std::uint64_t records = (present & index_records_bit) != 0 ? in.varint() : 1;
   const std::uint64_t removed = (present & index_removed_bit) != 0 ? in.varint() : 0;
-  if (!in.ok() || record.kind > Kind::body_part || present >= index_removed_bit << 1 ||
-      records == 0 || removed > records ||
+  if ((present & index_row_kind_bit) != 0) record.row_kind = log::RowKind{in.u8()};
+  if ((present & index_transaction_bit) != 0) record.transaction = in.varint();
+  if (!in.ok() || record.kind > Kind::body_part || present >= index_transaction_bit << 1 ||
+      record.row_kind > log::RowKind::aborted || records == 0 || removed > records ||
       records > (record.kind == Kind::in_stream ? UINT32_MAX : 1))
     return std::nullopt;
   record.records = static_cast<std::uint32_t>(records);
@@ -123,7 +132,8 @@ std::optional<BackupRead> BackupRead::decode(std::string_view bytes) {
   BackupRead read{static_cast<What>(in.u8()), std::string(in.string())};
   while (!in.at_end() && read.ids.size() < max_ids)
     read.ids.push_back(get_saved_id(in));
-  if (!in.ok() || !in.at_end() || read.what > What::last_cleaning || read.cursor.size() > UINT8_MAX)
+  if (!in.ok() || !in.at_end() || read.what > What::open_transactions ||
+      read.cursor.size() > UINT8_MAX)
     return std::nullopt;
   return read;
 }

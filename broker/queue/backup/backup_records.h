@@ -10,6 +10,7 @@
 
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
+#include "broker/log/row.h"
 #include "broker/queue/content.h"
 
 namespace warren::queue {
@@ -43,9 +44,14 @@ struct IndexRecord {
   std::string_view text;
   std::uint32_t records = 1;  // in_stream: the last records of its batch, which the stream has
   std::uint32_t removed = 0;  // those of them that the cleaner has removed
+  log::RowKind row_kind = log::RowKind::records;
+  // Of a row of kind `records`: see log::Row. It is never stored.
+  std::uint64_t transaction = 0;
 
   bool is_message() const { return kind <= Kind::dead_letter; }
-  std::uint32_t messages() const { return is_message() ? records - removed : 0; }
+  std::uint32_t messages() const {
+    return is_message() && row_kind == log::RowKind::records ? records - removed : 0;
+  }
   void encode(ByteWriter& out) const;
   static std::optional<IndexRecord> decode(ByteReader& in);
   bool operator==(const IndexRecord&) const = default;
@@ -61,8 +67,17 @@ struct BackupRead {
   // Compacted streams count as queues, because a later message can replace one of theirs.
   // `state` needs feature level 4, and lists the SavedStates of the replicated parts.
   // `last_cleaning` needs it too. Its data is the last entry in which the cleaner has changed a
-  // row.
-  enum class What : std::uint8_t { contents, all, queues, streams, state, last_cleaning };
+  // row. `open_transactions` needs level 5. Its data has a stream and a log::Row::transaction for
+  // each, as varints.
+  enum class What : std::uint8_t {
+    contents,
+    all,
+    queues,
+    streams,
+    state,
+    last_cleaning,
+    open_transactions
+  };
   What what = What::contents;
   std::string cursor;  // from the previous page; empty at the start
   std::vector<MessageId> ids;

@@ -153,6 +153,8 @@ class IndexListing {
                          row.size,        first.value, wall(row.arrived)};
       record.records = static_cast<std::uint32_t>(row.end().value - first.value);
       record.removed = std::min(row.removed, record.records);
+      record.row_kind = row.kind;
+      if (row.kind == log::RowKind::records) record.transaction = row.transaction;
       return add(std::move(record), {row.offset.value, 0, 0});
     });
     return !is_full_;

@@ -37,11 +37,29 @@ queue::IndexPage last_cleaning_of(const queue::Machine& machine) {
   return {out.take(), ""};
 }
 
+// One page is enough, because a group has a limited number of producers.
+queue::IndexPage open_transactions_page(const queue::Machine& machine) {
+  ByteWriter out;
+  machine.for_each_queue([&out](const queue::QueueRecord& record) {
+    const auto add = [&](std::uint64_t transaction) {
+      out.varint(record.id.value);
+      out.varint(transaction);
+    };
+    for (const auto& [producer, open] : record.transactions->by_producer())
+      if (const auto [first, end] = open.offsets; first < end) add(first.next().value);
+    for (const auto& [transaction, offsets] : record.transactions->aborts())
+      add(transaction);
+  });
+  return {out.take(), ""};
+}
+
 }  // namespace
 
 queue::IndexPage list_group(const QueueState& state, const queue::BackupRead& read,
                             std::int64_t wall_ahead_ms, std::size_t limit) {
   if (read.what == queue::BackupRead::What::last_cleaning) return last_cleaning_of(state.machine());
+  if (read.what == queue::BackupRead::What::open_transactions)
+    return open_transactions_page(state.machine());
   if (read.what != queue::BackupRead::What::state)
     return queue::list_index(state.machine(), read, wall_ahead_ms, limit);
   ByteReader position(read.cursor);

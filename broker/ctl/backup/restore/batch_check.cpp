@@ -18,6 +18,14 @@ std::unexpected<Failure> refused_batches(const Destination& to, bool cluster_has
                   to.name, to.vhost, reason));
 }
 
+Checked<> refuse_transaction_row(const Destination& to, const queue::IndexRecord& record) {
+  if (record.row_kind == log::RowKind::records) return {};
+  return failure(fmt::format(
+      "the backup has Kafka's transactions for queue '{}' in virtual host '{}', which this cluster "
+      "cannot store. Upgrade all its nodes, and run 'warrenctl enable_feature_flag all'",
+      to.name, to.vhost));
+}
+
 }  // namespace
 
 bool takes_batches(const boost::json::value& queue) {
@@ -29,6 +37,10 @@ Checked<> check_batches(const Options& options, const SavedRecords& records,
                         const std::set<std::size_t>& other_queues) {
   const auto cluster = describe_cluster(options);
   if (!cluster) return std::unexpected(cluster.error());
+  if (at(*cluster, "has_transactions") != true)
+    for (const boost::json::array& group : records.groups())
+      for (const boost::json::value& index : group)
+        if (auto done = records.read(index, refuse_transaction_row); !done) return done;
   const bool has_batches = at(*cluster, "has_batches") == true;
   if (has_batches && other_queues.empty()) return {};
   for (const boost::json::array& group : records.groups())

@@ -39,6 +39,7 @@ class TopicReplacement {
     for (const std::string& stream : streams_of(topic_))
       names.emplace_back(named(stream));
     Checked<> done = lock_names(options_, journal, names);
+    if (done) done = end_transactions();
     if (done && earlier_copy.is_object()) done = remove(earlier_copy);
     // The locks stop neither other protocols nor a batch that is already on its way.
     for (int passes = 0; done && std::exchange(has_grown_, false); ++passes) {
@@ -71,6 +72,14 @@ class TopicReplacement {
     return {};
   }
 
+  // A transaction that committed later would lack its records in the copy.
+  Checked<> end_transactions() const {
+    const std::string path =
+        path_of("warren/backup/restore/topics", {vhost_, text_at(topic_, "id"), "transactions"});
+    const auto reply = call_node(options_, {"DELETE", path, ""});
+    return reply ? Checked<>() : std::unexpected(reply.error());
+  }
+
   // The copy keeps its records until an operator deletes it.
   Checked<> declare_copy() const {
     say(options_, fmt::format("Copying the present topic's records to '{}'", copy_name_));
@@ -97,7 +106,7 @@ class TopicReplacement {
   Checked<> catch_up(std::size_t number) {
     auto& [stream, next] = partitions_[number];
     const std::string path = path_of("warren/backup/streams", {vhost_, stream});
-    const auto bounds = call_node(options_, {"GET", path + "/bounds", ""});
+    const auto bounds = call_node(options_, {"GET", path + "/bounds?stable=true", ""});
     if (!bounds) return std::unexpected(bounds.error());
     next = std::max(next, json_util::count_at(bounds->body, "first").value_or(0));
     const std::uint64_t end = json_util::count_at(bounds->body, "end").value_or(0);

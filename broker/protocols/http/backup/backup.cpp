@@ -15,6 +15,7 @@
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/regrouping.h"
 #include "broker/catalog/topics/topic_settings.h"
+#include "broker/catalog/topics/transaction_level.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/catalog_change.h"
@@ -68,14 +69,16 @@ Response describe_for_backup(const catalog::Snapshot& catalog) {
       groups.emplace_back(backup_name_of(*node));
   // An older warrenctl pauses the cleaner, and so regrouping, only for compacted topics.
   const bool has_regrouping = has_streams && catalog.allows(catalog::regrouping_level);
-  return {200, json::object{{"cluster_id", fmt::format("{:016x}", catalog.cluster_id())},
-                            {"cluster_name", catalog.cluster_name()},
-                            {"queues", catalog.queue_count()},
-                            {"has_saved_state", catalog.allows(catalog::saved_state_level)},
-                            {"has_batches", catalog.allows(catalog::log_engine_level)},
-                            {"has_compacted_topics", has_compacted_topics || has_regrouping},
-                            {"has_regrouping", has_regrouping},
-                            {"groups", std::move(groups)}}};
+  return {200,
+          json::object{{"cluster_id", fmt::format("{:016x}", catalog.cluster_id())},
+                       {"cluster_name", catalog.cluster_name()},
+                       {"queues", catalog.queue_count()},
+                       {"has_saved_state", catalog.allows(catalog::saved_state_level)},
+                       {"has_batches", catalog.allows(catalog::log_engine_level)},
+                       {"has_compacted_topics", has_compacted_topics || has_regrouping},
+                       {"has_regrouping", has_regrouping},
+                       {"has_transactions", catalog.allows(catalog::stream_transactions_level)},
+                       {"groups", std::move(groups)}}};
 }
 
 awaitable<Response> get_backup(Context& context, Request) {
@@ -92,7 +95,11 @@ awaitable<Response> read_backup_group(Context& context, Request request) {
   const std::string name = request.at("group");
   const auto group = backup_group_named(*context.catalog(), name);
   if (!group) co_return not_found();
-  if (!queue::BackupRead::decode(request.body)) co_return bad_request("malformed request");
+  const auto read = queue::BackupRead::decode(request.body);
+  if (!read) co_return bad_request("malformed request");
+  if (read->what == queue::BackupRead::What::open_transactions &&
+      !context.catalog()->allows(catalog::stream_transactions_level))
+    co_return bad_request(needs_level);
   if (request.query_value("sync")) {
     GroupWriter writer(context.service());
     writer.add(*group, queue::DropUpload{{}, writer.new_upload()});

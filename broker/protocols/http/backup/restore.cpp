@@ -18,6 +18,7 @@
 #include "broker/amqp_codec/properties.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/policy/queue_settings.h"
+#include "broker/catalog/topics/transaction_level.h"
 #include "broker/json/fields.h"
 #include "broker/log/batch_header.h"
 #include "broker/protocols/http/awaitables.h"
@@ -74,6 +75,7 @@ struct RestoreWork {
   std::set<std::string> missing_stores;               // vhosts that need a retained store
   std::set<const catalog::QueueInfo*> batch_targets;  // valid only in restore_work_of()
   std::string refusal;                                // why its batches cannot be stored
+  bool has_transactions = false;
 };
 
 // No channel has a key this high, so the upload outlives the request that began it.
@@ -153,6 +155,11 @@ bool add_restored_batch(RestoreWork& work, const queue::RestoreItem& item,
   if (header->format == NativeFormat::stream_entries ? header->records > records::max_batch_records
                                                      : header->records != record.records)
     return false;
+  const bool is_aborted = record.row_kind == log::RowKind::aborted;
+  if (header->is_marker() != (record.row_kind == log::RowKind::marker) ||
+      (is_aborted && !header->is_transactional))
+    return false;
+  work.has_transactions |= header->is_transactional;
   queue::Publish publish;
   publish.content = content;
   publish.queues = {target.id};
@@ -160,6 +167,7 @@ bool add_restored_batch(RestoreWork& work, const queue::RestoreItem& item,
   publish.restored = {.number = std::min(record.number, max_restored_number),
                       .duration_ms = work.now - std::min(work.now, record.time),
                       .returns = header->records - record.records,
+                      .failures = is_aborted ? 1u : 0u,
                       .as = queue::RestoredAs::in_stream,
                       .position = position};
   name_parts(publish, item);
@@ -275,6 +283,8 @@ std::optional<RestoreWork> restore_work_of(const catalog::Snapshot& catalog, con
   }
   for (const catalog::QueueInfo* target : std::exchange(work.batch_targets, {}))
     if (work.refusal.empty()) work.refusal = batch_refusal(catalog, *target);
+  if (work.has_transactions && !catalog.allows(catalog::stream_transactions_level))
+    work.refusal = needs_level;
   limit_ages(work, catalog);
   return work;
 }

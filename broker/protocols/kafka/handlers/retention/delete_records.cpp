@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/catalog/backup_parameters.h"
 #include "broker/catalog/topics/topic_directory.h"
 #include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
@@ -88,6 +89,8 @@ class RecordDeletion : public std::enable_shared_from_this<RecordDeletion> {
       const Target& target = targets_[i];
       if (const ErrorCode refusal = refusal_of(target, verdicts[i]); refusal != ErrorCode::none)
         target.result->error = refusal;
+      else if (catalog::are_trims_paused(call_.context().catalog()))
+        target.result->error = ErrorCode::request_timed_out;
       else
         trim(target);
     }

@@ -1,0 +1,129 @@
+// The endpoints with which backups and restores respect Kafka's transactions.
+// docs/internals/decisions/0070-transactions-in-backups.md.
+#include <fmt/format.h>
+
+#include <array>
+#include <boost/json/object.hpp>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/catalog/backup_parameters.h"
+#include "broker/catalog/failed_groups.h"
+#include "broker/catalog/placement.h"
+#include "broker/catalog/topics/leader_epochs.h"
+#include "broker/catalog/topics/topic_directory.h"
+#include "broker/json/fields.h"
+#include "broker/protocols/http/backup/backup.h"
+#include "broker/protocols/http/body.h"
+#include "broker/protocols/http/catalog_change.h"
+#include "broker/protocols/http/messaging/group_writer.h"
+#include "broker/protocols/http/routes.h"
+#include "broker/protocols/http/warning.h"
+#include "broker/protocols/kafka/transactions/transaction_command.h"
+#include "broker/protocols/kafka/transactions/transaction_limits.h"
+
+namespace warren::http {
+
+namespace {
+
+using boost::asio::awaitable;
+
+std::optional<Response> refuse_backup_of_transactions(const Context& context) {
+  if (auto refused = refuse_backup(context)) return refused;
+  if (!context.catalog()->allows(kafka::transaction_part_level)) return bad_request(needs_level);
+  return std::nullopt;
+}
+
+queue::PartCommand coordinator_command(const catalog::Snapshot& catalog,
+                                       kafka::TransactionAction action) {
+  kafka::TransactionCommand command{{}, std::move(action)};
+  command.set_catalog(catalog);
+  return {{}, kafka::transaction_part_id, kafka::encode_transaction_command(command)};
+}
+
+// The body has "hold_ms", where 0 ends the hold. A group that is no coordinator has no commits.
+awaitable<Response> hold_commits(Context& context, Request request) {
+  if (auto refused = refuse_backup_of_transactions(context)) co_return *std::move(refused);
+  const auto body = members_of(request);
+  if (!body) co_return body.error();
+  const auto hold_ms = json_util::count_at(*body, "hold_ms");
+  if (!hold_ms || *hold_ms > kafka::transaction_limits::hold_ms)
+    co_return bad_request(
+        fmt::format("hold_ms must be from 0 to {}", kafka::transaction_limits::hold_ms));
+  const kafka::transaction_action::HoldCommits hold{static_cast<std::uint32_t>(*hold_ms)};
+  const auto catalog = context.catalog();
+  const std::string name = request.at("group");
+  GroupId host(catalog::bootstrap_group_count(*catalog));
+  while (host && std::to_string(host.value) != name)
+    --host.value;
+  kafka::TransactionOutcome outcome;
+  if (host) {
+    GroupWriter writer(context.service());
+    writer.add(host, coordinator_command(*catalog, hold));
+    const std::vector<queue::Outcome> outcomes = co_await writer.commit_with_values();
+    writer.close();
+    outcome = kafka::TransactionOutcome::decode(outcomes.front());
+  }
+  const bool has_all_markers = outcome.error == kafka::ErrorCode::none;
+  if (!has_all_markers && outcome.error != kafka::ErrorCode::concurrent_transactions)
+    co_return refusal({ReplyCode::internal_error, "group " + name + " has no leader"});
+  co_return Response{
+      200, boost::json::object{{"commits", outcome.value}, {"has_all_markers", has_all_markers}}};
+}
+
+// PUT begins or renews it.
+awaitable<Response> change_trim_pause(Context& context, Request request) {
+  if (auto refused = refuse_backup_of_transactions(context)) co_return *std::move(refused);
+  catalog::Command command =
+      catalog::PutParameter{"", catalog::internal_component, catalog::trim_pause_parameter,
+                            std::to_string(context.catalog()->index().value)};
+  if (request.method == "DELETE")
+    command =
+        catalog::DeleteParameter{"", catalog::internal_component, catalog::trim_pause_parameter};
+  co_return co_await answer_change(context, request, std::move(command));
+}
+
+// Aborts the undecided transactions that write to the topic. It answers with 503 until they and the
+// decided ones have all their markers.
+awaitable<Response> end_transactions_of_topic(Context& context, Request request) {
+  if (auto refused = refuse_backup_of_transactions(context)) co_return *std::move(refused);
+  const auto id = catalog::parse_topic_id(request.at("id"));
+  const auto now = context.catalog();
+  const auto topic = id ? catalog::find_topic(*now, request.at("vhost"), *id) : std::nullopt;
+  if (!topic) co_return not_found();
+  if (!catalog::is_being_restored(*now, topic->vhost(), topic->name()))
+    co_return bad_request("no restore has locked this topic");
+  kafka::transaction_action::AbortWriters abort;
+  for (const catalog::QueueInfo* stream : topic->streams())
+    if (stream != nullptr) abort.streams.push_back(stream->id);
+  GroupWriter writer(context.service());
+  for (GroupId host(catalog::bootstrap_group_count(*now)); host; --host.value)
+    if (!catalog::has_failure_mark(now->parameters(), host))
+      writer.add(host, coordinator_command(*now, abort));
+  const std::vector<queue::Outcome> outcomes = co_await writer.commit_with_values();
+  writer.close();
+  for (const queue::Outcome& outcome : outcomes)
+    if (kafka::TransactionOutcome::decode(outcome).error != kafka::ErrorCode::none)
+      co_return refusal(
+          {ReplyCode::internal_error,
+           "the topic's transactions have not ended: check that all groups have a leader"});
+  co_return Response{204, nullptr};
+}
+
+}  // namespace
+
+std::span<const Route> backup_transaction_routes() {
+  static constexpr auto routes = std::to_array<Route>({
+      {"PUT", "warren/backup/commits/:group", hold_commits, Access::administrator},
+      {"PUT", "warren/backup/trims", change_trim_pause, Access::administrator},
+      {"DELETE", "warren/backup/trims", change_trim_pause, Access::administrator},
+      {"DELETE", "warren/backup/restore/topics/:vhost/:id/transactions", end_transactions_of_topic,
+       Access::administrator},
+  });
+  return routes;
+}
+
+}  // namespace warren::http
