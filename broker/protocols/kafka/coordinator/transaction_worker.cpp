@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/protocols/kafka/coordinator/orphan_resolver.h"
 #include "broker/protocols/kafka/coordinator/transaction_markers.h"
 #include "broker/protocols/kafka/groups/field_codec.h"
 #include "broker/protocols/kafka/transactions/transaction_part.h"
@@ -18,9 +19,13 @@ namespace {
 class TransactionWorker final : public service::PartWorker, private service::GroupSink {
  public:
   explicit TransactionWorker(const Ports& ports)
-      : ports_{ports.reactor, ports.groups, ports.definitions}, markers_(ports_) {}
+      : ports_{ports.reactor, ports.groups, ports.definitions},
+        markers_(ports_),
+        orphans_(ports_) {}
 
   void take(GroupId source, std::any work) override {
+    if (const auto* open = std::any_cast<PossibleOrphans>(&work))
+      return orphans_.check(source, *open);
     auto& due = std::any_cast<TransactionWorkDue&>(work);
     for (const TransactionalId& id : due.unmarked)
       mark(source, id);
@@ -64,6 +69,7 @@ class TransactionWorker final : public service::PartWorker, private service::Gro
 
   const CoordinatorPorts ports_;
   MarkerSender markers_;
+  OrphanResolver orphans_;
   std::set<TransactionNumber> marking_;
   std::uint64_t key_ = 0, last_tag_ = 0;
 };

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/protocols/kafka/transactions/orphan_watch.h"
 #include "broker/protocols/kafka/transactions/transaction_watch.h"
 #include "broker/queue_group/leader/leader_config.h"
 
@@ -28,9 +29,10 @@ std::unique_ptr<queue_group::PartLeader> TransactionPart::lead(const queue_group
   const auto report = [&group](TransactionWorkDue work) {
     group.tell(queue_group::PartWorkDue{transaction_part_id, std::move(work)});
   };
-  return std::make_unique<TransactionWatch>(
+  auto watch = std::make_unique<TransactionWatch>(
       table_, clock,
       TransactionWatch::Ports{report, [&group] { return group.ports.wall_offset(); }});
+  return with_orphan_watch(std::move(watch), group, clock);
 }
 
 }  // namespace warren::kafka
