@@ -116,6 +116,27 @@ TEST(CleaningPass, KeepsTheNewestOfEachKeyAndRecordsWithoutAKey) {
                                              .tombstones = {Ordinal(5), Ordinal(6)}}));
 }
 
+TEST(CleaningPass, AbortedRecordsReplaceNothingAndMarkersExpireLikeTombstones) {
+  LetterStream stream({"ab", "aB", "m", "c", "m"});
+  stream.rows[1].row.kind = log::RowKind::aborted;
+  stream.rows[2].row.kind = stream.rows[4].row.kind = log::RowKind::marker;
+  log::CleaningPlan later = stream.plan(stream.end);
+  later.expired = stream.clean(stream.plan()).value().value().tombstones;
+  EXPECT_EQ(stream.letters(), "ab..mcm");
+  EXPECT_TRUE(stream.clean(later));
+  EXPECT_EQ(stream.letters(), "ab...cm");
+}
+
+TEST(CleaningPass, APassWithoutKeysRemovesAbortedRowsButNotTheLast) {
+  LetterStream stream({"a", "m", "b"});
+  stream.rows[0].row.kind = stream.rows[2].row.kind = log::RowKind::aborted;
+  stream.rows[1].row.kind = log::RowKind::marker;
+  log::CleaningPlan plan = stream.plan();
+  plan.drops_markers = true;
+  EXPECT_EQ(stream.clean(plan).value().value().tombstones.first, Ordinal(2));
+  EXPECT_EQ(stream.letters(), "..b");
+}
+
 TEST(CleaningPass, AYoungRecordNeitherGoesNorReplacesAnother) {
   LetterStream stream({"ab", "a", "bb"});
   log::CleaningPlan plan = stream.plan();
