@@ -55,7 +55,9 @@ std::expected<std::optional<Ordinal>, BatchRefusal> SequencedProducers::Producer
   if (sequence.epoch < epoch) return std::unexpected(BatchRefusal::old_epoch);
   if (batch.is_transactional && (!is_open || sequence.epoch > epoch))
     return std::unexpected(BatchRefusal::no_transaction);
-  if (!batch.is_transactional && is_open) return std::unexpected(BatchRefusal::open_transaction);
+  // Such a batch needs no permission for the transactional id, and could take the next sequence.
+  if (!batch.is_transactional && transaction != 0)
+    return std::unexpected(is_open ? BatchRefusal::open_transaction : BatchRefusal::no_transaction);
   if (is_sequence_unknown) {
     if (sequence.base_sequence == 0 || batch.is_resuming) return std::nullopt;
     return std::unexpected(BatchRefusal::unknown_producer);

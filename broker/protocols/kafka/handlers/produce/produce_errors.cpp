@@ -41,7 +41,7 @@ ProduceError produce_error_of(log::BatchRefusal refusal) {
               "the batch's transaction has ended, or does not include this partition; abort it"};
     case open_transaction:
       return {ErrorCode::invalid_txn_state,
-              "the batch is not transactional; end its producer's open transaction first"};
+              "the batch of a transactional producer must have the transactional flag"};
     case not_a_log:
       return {ErrorCode::unsupported_for_message_format,
               "a stream with x-compaction-key cannot store record batches; write to a topic with "

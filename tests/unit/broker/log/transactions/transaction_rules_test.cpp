@@ -54,13 +54,13 @@ TEST_F(TransactionRules, ABatchNeedsItsTransactionOpenInItsEpoch) {
   EXPECT_EQ(write(1, 2), no_transaction);
 }
 
-TEST_F(TransactionRules, APlainBatchWaitsForTheMarkerAndKeepsTheNumber) {
+TEST_F(TransactionRules, APlainBatchIsRefusedAlsoBetweenTransactions) {
   batch.is_transactional = false;
   open(0, 1);
   EXPECT_EQ(write(1, 0), open_transaction);
   end(0, 1);
-  EXPECT_FALSE(write(1, 0));
-  EXPECT_EQ(open(1, 1), no_transaction);
+  EXPECT_EQ(write(1, 0), no_transaction);
+  EXPECT_FALSE(open(0, 2));
 }
 
 TEST_F(TransactionRules, SequencesContinueWithinAnEpochAndRestartInTheNext) {
