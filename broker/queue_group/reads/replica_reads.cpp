@@ -313,6 +313,7 @@ void ReplicaReads::admit(JobAt job, BootTime now) {
     job->load = loader_.want_index_page(index.part_reader(), job->page_key);
   } else if (record != nullptr && query.question == LogQuestion::read) {
     job->page = PendingPage(plan_from_disk(*record, query.read, job->demanded), loader_);
+    job->planned_stable = queue::stable_offset(*record);
     ahead_.erase({query.read.stream, query.read.from});
   }
   setting_.room->demanded += job->demanded;
@@ -331,6 +332,9 @@ void ReplicaReads::finish(JobAt job, BootTime now) {
     const log::Row first = job->page.first_row();
     if (std::vector<LogItem> items = job->page.take(); !items.empty()) {
       ReplicaAnswer found = page_answer(*job, std::move(items));
+      // A row that was unstable may have been aborted meanwhile, which its item does not show.
+      if (found.page.items.back().row.end() > job->planned_stable)
+        found.page.unstable = found.page.end.value - job->planned_stable.value;
       if (!job->query.read.from_time_ms) read_ahead(job->query.read, found.page, now);
       return answer(loading_, job, std::move(found));
     }

@@ -46,6 +46,7 @@ class ReplicaReads final : private ReplicaWatcher {
     BootTime due{};       // for the disk, or for the quorum's confirmation
     std::shared_ptr<std::optional<bool>> confirmation{};  // that this node still leads
     PendingPage page{};
+    Ordinal planned_stable{};                       // when the rows of `page` were chosen
     std::shared_ptr<const EntryLoad> load{};        // of a part, or of a page of the index
     std::size_t demanded = 0;                       // its share of LoadRoom::demanded
     std::size_t paid_bytes = 0;                     // deducted in earlier turns
