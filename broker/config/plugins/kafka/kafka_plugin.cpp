@@ -45,7 +45,9 @@ std::vector<Setting> kafka_rows() {
       {"kafka.transaction_max_timeout", Unit::milliseconds, &S::kafka_transaction_max_timeout,
        "The longest transaction.timeout.ms that a producer may ask for", 1, hour_ms * 24 * 24},
       {"kafka.transactional_id_retention", Unit::milliseconds, &S::kafka_transactional_id_retention,
-       "How long an unused transactional id is kept", 1000, hour_ms * 24 * 3650},
+       "How long an unused transactional id is kept. A change reaches an id when its producer "
+       "starts",
+       1000, hour_ms * 24 * 3650},
 
       // Consumers.
 

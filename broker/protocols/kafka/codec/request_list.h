@@ -27,6 +27,9 @@
 #include "broker/protocols/kafka/codec/messages/metadata.h"
 #include "broker/protocols/kafka/codec/messages/topic_admin.h"
 
+// Tools for transactions.
+#include "broker/protocols/kafka/codec/messages/transaction_tools.h"
+
 // Retention.
 #include "broker/protocols/kafka/codec/messages/delete_records.h"
 
@@ -63,6 +66,10 @@ void for_each_request(auto visit) {
   visit_requests<CreateTopicsRequest, CreatePartitionsRequest, DeleteTopicsRequest>(visit);
   visit_requests<DescribeConfigsRequest, AlterConfigsRequest, IncrementalAlterConfigsRequest>(
       visit);
+
+  // Tools for transactions.
+  visit_requests<ListTransactionsRequest, DescribeTransactionsRequest, DescribeProducersRequest,
+                 WriteTxnMarkersRequest>(visit);
 
   // Retention.
   visit_requests<DeleteRecordsRequest>(visit);

@@ -42,6 +42,12 @@ void handle(const Call<struct ListPartitionReassignmentsRequest>& call);
 void handle(const Call<struct AlterPartitionReassignmentsRequest>& call);
 void handle(const Call<struct ElectLeadersRequest>& call);
 
+// Tools for transactions.
+void handle(const Call<struct ListTransactionsRequest>& call);
+void handle(const Call<struct DescribeTransactionsRequest>& call);
+void handle(const Call<struct DescribeProducersRequest>& call);
+void handle(const Call<struct WriteTxnMarkersRequest>& call);
+
 // Groups.
 void handle(const Call<struct FindCoordinatorRequest>& call);
 void handle(const Call<struct JoinGroupRequest>& call);

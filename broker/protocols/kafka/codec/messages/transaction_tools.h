@@ -89,6 +89,12 @@ struct DescribeTransactionsRequest {
   static void fields(auto& self, auto& io) { io(self.names); }
 };
 
+// Tools copy a coordinator's epoch from DescribeProducers to WriteTxnMarkers. It carries the
+// transaction's number, so that a late abort spares the producer's next transaction.
+constexpr std::int32_t coordinator_epoch_of(std::uint64_t transaction_number) {
+  return static_cast<std::int32_t>(transaction_number & INT32_MAX);
+}
+
 struct DescribeProducersResponse {
   struct Producer {
     std::int64_t id = -1;
@@ -150,7 +156,7 @@ struct WriteTxnMarkersResponse {
 };
 
 struct WriteTxnMarkersRequest {
-  static constexpr Api api{.key = 27, .name = "WriteTxnMarkers", .min = 1, .max = 1, .flexible = 1};
+  static constexpr Api api{.key = 27, .name = "WriteTxnMarkers", .min = 0, .max = 1, .flexible = 1};
   using Response = WriteTxnMarkersResponse;
 
   struct Marker {

@@ -109,6 +109,10 @@ DescribedConfigs broker_configs(const Call<DescribeConfigsRequest>& call, std::s
   add("default.replication.factor", ConfigType::int32,
       catalog::replication_factor(call.context().catalog()));
   add("delete.topic.enable", ConfigType::boolean, true);
+  add("group.consumer.heartbeat.interval.ms", ConfigType::int32,
+      settings.kafka_consumer_heartbeat_interval.count());
+  add("group.consumer.session.timeout.ms", ConfigType::int32,
+      settings.kafka_consumer_session_timeout.count());
   // Consoles choose their features by it.
   add("inter.broker.protocol.version", ConfigType::text, "3.9-IV0");
   add("log.cleaner.enable", ConfigType::boolean, true);
@@ -122,6 +126,10 @@ DescribedConfigs broker_configs(const Call<DescribeConfigsRequest>& call, std::s
   add("node.id", ConfigType::int32, id);
   add("num.partitions", ConfigType::int32, settings.kafka_default_partitions);
   add("socket.request.max.bytes", ConfigType::int32, settings.kafka_max_request_size);
+  add("transaction.max.timeout.ms", ConfigType::int32,
+      settings.kafka_transaction_max_timeout.count());
+  add("transactional.id.expiration.ms", ConfigType::int64,
+      settings.kafka_transactional_id_retention.count());
   add("unclean.leader.election.enable", ConfigType::boolean, false);
   return configs;
 }
