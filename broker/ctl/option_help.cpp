@@ -23,6 +23,8 @@ constexpr OptionHelp option_helps[] = {
     {"--all", "Reset the counters of all nodes", "reset_stats_db"},
     {"--all", "Select the plugins that are always active", "enable"},
     {"--all", "Select all built-in plugins", "disable"},
+    {"--all", "Include the transactional ids without an open transaction",
+     "list_kafka_transactions"},
     {"--all", only_for_compatibility},
     {"--allow-degraded",
      "Exit with 0 even if messages could be read only once, or retention has shortened a stream"},

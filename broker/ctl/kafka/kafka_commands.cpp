@@ -1,4 +1,4 @@
-// The commands for Kafka's topics and consumer groups.
+// The commands for Kafka's topics, consumer groups and transactions.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -22,6 +22,7 @@ namespace {
 
 constexpr std::string_view kafka_topics_path = "warren/kafka/topics";
 constexpr std::string_view kafka_groups_path = "warren/kafka/groups";
+constexpr std::string_view kafka_transactions_path = "warren/kafka/transactions";
 
 // A node of an earlier version also answers 404.
 Missing no_kafka_object(const Options& options, std::string_view kind) {
@@ -133,6 +134,25 @@ int delete_kafka_group(const Options& options) {
   return erase(options, kafka_group_path(options), no_kafka_object(options, "Kafka group"));
 }
 
+int list_kafka_transactions(const Options& options) {
+  say(options, fmt::format("Listing Kafka transactions in vhost \"{}\" ...", options.vhost));
+  const std::string path = fmt::format("{}?all={}&use_regex=true&name={}",
+                                       path_of(kafka_transactions_path, {options.vhost}),
+                                       options.has("--all"), escape(options.argument(0)));
+  return show_kafka_rows(
+      options, {"name", "state", "open_ms", "timeout_ms", "streams", "groups"},
+      request_with_warnings(options, {"GET", path, ""}, no_kafka_listing(options)));
+}
+
+int abort_kafka_transaction(const Options& options) {
+  say(options, fmt::format(R"(Aborting the transaction of "{}" in vhost "{}" ...)",
+                           options.argument(0), options.vhost));
+  const std::string path = path_of(kafka_transactions_path, {options.vhost, options.argument(0)});
+  const Answer aborted = request(options, {"POST", path + "/abort", "{}"},
+                                 no_kafka_object(options, "transactional id"));
+  return aborted ? exit_ok : aborted.error();
+}
+
 constexpr auto kafka_command_table = std::to_array<Command>({
     {"list_kafka_topics",
      Help("Lists the topics that Kafka's clients see", "-p shop '^orders'",
@@ -159,6 +179,15 @@ constexpr auto kafka_command_table = std::to_array<Command>({
     {"delete_kafka_group",
      Help("Deletes a Kafka group that has no members, with its offsets", "-p shop billing"),
      "[-p VHOST] GROUP", 1, 1, delete_kafka_group, Prints::nothing},
+    {"list_kafka_transactions",
+     Help("Lists the open transactions of Kafka's producers", "-p shop '^billing'",
+          "PATTERN is a regular expression for transactional ids, and ignores case."),
+     "[-p VHOST] [--all] [PATTERN]", 0, 1, list_kafka_transactions},
+    {"abort_kafka_transaction",
+     Help("Aborts the open transaction of a Kafka producer", "-p shop billing-1",
+          "Its records and offsets are discarded in all partitions, and the producer gets an "
+          "error."),
+     "[-p VHOST] TRANSACTIONAL_ID", 1, 1, abort_kafka_transaction, Prints::nothing},
 });
 
 }  // namespace

@@ -29,6 +29,7 @@ constexpr std::array route_tables{
     &kafka_produce_routes,
     &kafka_group_routes,
     &kafka_group_change_routes,
+    &kafka_transaction_routes,
     &vhost_routes,
     &user_routes,
     &authentication_routes,

@@ -117,6 +117,7 @@ std::span<const Route> kafka_record_routes();
 std::span<const Route> kafka_produce_routes();
 std::span<const Route> kafka_group_routes();
 std::span<const Route> kafka_group_change_routes();
+std::span<const Route> kafka_transaction_routes();
 
 // balance/
 std::span<const Route> rebalance_routes();

@@ -38,7 +38,7 @@ LISTS = {
     GET stream/connections/:vhost/:name/consumers
     DELETE stream/connections/:vhost/:name
     GET warren/mqtt-sessions warren/storage-limits
-    GET warren/kafka warren/kafka/topics warren/kafka/groups
+    GET warren/kafka warren/kafka/topics warren/kafka/groups warren/kafka/transactions
     GET warren/search warren/updates warren/problems healthchecks/node healthchecks/node/:name
     GET health/checks/alarms health/checks/local-alarms health/checks/virtual-hosts
     GET health/checks/ready-to-serve-clients health/checks/is-in-service
@@ -102,6 +102,8 @@ LISTS = {
     GET warren/kafka/groups/:vhost/:group/members warren/kafka/groups/:vhost/:group/offsets
     POST warren/kafka/groups/:vhost/:group/reset
     DELETE warren/kafka/groups/:vhost/:group
+    GET warren/kafka/transactions/:vhost
+    POST warren/kafka/transactions/:vhost/:name/abort
     GET warren/access/:vhost/:kind/:name
     POST warren/queues/:vhost/:queue/move warren/queues/:vhost/:queue/redrive
     GET warren/queues/:vhost/:queue/search warren/queues/:vhost/:queue/delayed

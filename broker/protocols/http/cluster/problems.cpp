@@ -23,6 +23,7 @@
 #include "broker/protocols/http/cluster/invalid_objects.h"
 #include "broker/protocols/http/cluster/node_control.h"
 #include "broker/protocols/http/kafka/group_survey.h"
+#include "broker/protocols/http/kafka/transaction_survey.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/router.h"
 #include "broker/protocols/http/routes.h"
@@ -159,6 +160,8 @@ awaitable<std::vector<inspect::Problem>> problems_of_topics(Context& context,
 awaitable<Response> get_problems(Context& context, Request request) {
   std::vector<inspect::Problem> problems = find_problems(co_await observe(context, request));
   for (inspect::Problem& problem : co_await kafka_group_problems(context, request))
+    problems.push_back(std::move(problem));
+  for (inspect::Problem& problem : co_await kafka_transaction_problems(context, request))
     problems.push_back(std::move(problem));
   for (inspect::Problem& problem : co_await problems_of_topics(context, request))
     problems.push_back(std::move(problem));
