@@ -178,6 +178,14 @@ groups:
           summary: "Kafka group '{{ $labels.group }}' in vhost '{{ $labels.vhost }}' has kept rebalancing for {{ $value | humanizeDuration }}. Check whether its consumers restart, or poll too rarely."
           runbook_url: docs/monitor/troubleshooting.md#group_rebalancing
 
+      - alert: WarrenKafkaTransactionOld
+        expr: max without (instance, pod) (warren_kafka_old_transaction_seconds) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Kafka transaction '{{ $labels.transactional_id }}' in vhost '{{ $labels.vhost }}' has held readers back for {{ $value | humanizeDuration }}. Check its producer, or run 'warrenctl abort_kafka_transaction'."
+          runbook_url: docs/monitor/troubleshooting.md#old_transaction
+
       - alert: WarrenCleanerStuck
         expr: warren_cleaner_stuck_streams > 0
         for: 15m

@@ -180,6 +180,21 @@ tests:
               summary: "Kafka group 'mailer' in vhost '/' has kept rebalancing for 12m 0s. Check whether its consumers restart, or poll too rarely."
               runbook_url: docs/monitor/troubleshooting.md#group_rebalancing
 
+  # A transaction with partitions on two nodes causes one alert.
+  - interval: 1m
+    input_series:
+      - {series: 'warren_kafka_old_transaction_seconds{instance="a",vhost="/",transactional_id="billing-1"}', values: 360+60x2}
+      - {series: 'warren_kafka_old_transaction_seconds{instance="b",vhost="/",transactional_id="billing-1"}', values: 300+60x2}
+      - {series: 'warren_kafka_old_transaction_seconds{instance="sound"}', values: 0x2}
+    alert_rule_test:
+      - alertname: WarrenKafkaTransactionOld
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, vhost: /, transactional_id: billing-1}
+            exp_annotations:
+              summary: "Kafka transaction 'billing-1' in vhost '/' has held readers back for 8m 0s. Check its producer, or run 'warrenctl abort_kafka_transaction'."
+              runbook_url: docs/monitor/troubleshooting.md#old_transaction
+
   # A pause that moves to another leader still fires, and so does a vhost that is full at times.
   - interval: 1m
     input_series:

@@ -11,6 +11,7 @@
 #include "broker/protocols/kafka/monitoring/enabled_nodes.h"
 #include "broker/protocols/kafka/monitoring/group_lag.h"
 #include "broker/protocols/kafka/monitoring/group_problems.h"
+#include "broker/protocols/kafka/monitoring/old_transactions.h"
 
 namespace warren {
 
@@ -32,6 +33,10 @@ class KafkaRound : public std::enable_shared_from_this<KafkaRound> {
 
  private:
   void count_partitions(const std::vector<GroupId>& led);
+  // These two run on the service's reactor.
+  void ask_transactions(const std::vector<GroupId>& led);
+  void ask_groups(const std::vector<GroupId>& led);
+
   void ask_ends(Result<kafka::GroupListing> listing);
   void add_group(const kafka::GroupSummary& summary);
   void finish();
@@ -47,15 +52,31 @@ void KafkaRound::begin() {
   for (const prometheus::GroupReading& group : readings_.groups)
     if (group.leads) led.push_back(group.id);
   if (scrape_.wants_totals()) count_partitions(led);
+  sources_.service->reactor().post(
+      [self = shared_from_this(), led] { self->ask_transactions(led); });
+}
+
+void KafkaRound::ask_transactions(const std::vector<GroupId>& led) {
+  if (!scrape_.wants_totals()) return ask_groups(led);
+  auto add = [self = shared_from_this(), led](const std::vector<kafka::OldTransaction>& found) {
+    for (const kafka::OldTransaction& one : found)
+      self->readings_.kafka.old_transactions.push_back(
+          {one.vhost, one.transactional_id, one.open_ms});
+    self->ask_groups(led);
+  };
+  kafka::find_old_transactions(*sources_.service, led, sources_.settings.kafka_reported_transaction,
+                               std::move(add));
+}
+
+void KafkaRound::ask_groups(const std::vector<GroupId>& led) {
   const kafka::GroupSelection selection{
-      .detail = {.offsets = true}, .hosts = std::move(led), .time_limit = group_reading_time};
-  sources_.service->reactor().post([self = shared_from_this(), selection] {
-    kafka::list_groups_of(
-        *self->sources_.service, selection, [self](Result<kafka::GroupListing> listing) {
-          self->sources_.worker.post(
-              [self, got = std::move(listing)]() mutable { self->ask_ends(std::move(got)); });
-        });
-  });
+      .detail = {.offsets = true}, .hosts = led, .time_limit = group_reading_time};
+  kafka::list_groups_of(*sources_.service, selection,
+                        [self = shared_from_this()](Result<kafka::GroupListing> listing) {
+                          self->sources_.worker.post([self, got = std::move(listing)]() mutable {
+                            self->ask_ends(std::move(got));
+                          });
+                        });
 }
 
 void KafkaRound::count_partitions(const std::vector<GroupId>& led) {

@@ -1,4 +1,4 @@
-// Adds Kafka's topics and consumer groups to the readings of a scrape.
+// Adds Kafka's topics, consumer groups and transactions to the readings of a scrape.
 // Runs on the reactor for listings.
 #pragma once
 
@@ -20,7 +20,7 @@ struct KafkaSources {
   runtime::Scheduler& worker;  // the inspector's
 };
 
-// The result needs Readings::groups. It waits at most two seconds for other nodes.
+// The result needs Readings::groups. It waits at most three seconds for other nodes.
 ReadingsDone adding_kafka_readings(const prometheus::Scrape& scrape, const KafkaSources& sources,
                                    ReadingsDone done);
 

@@ -1,4 +1,4 @@
-// The metrics of Kafka's topics, consumer groups and requests.
+// The metrics of Kafka's topics, consumer groups, transactions and requests.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -57,6 +57,19 @@ void add_group_troubles(Page& page, const KafkaReadings& topics) {
                 });
 }
 
+void add_old_transactions(Page& page, const std::vector<KafkaTransaction>& rows) {
+  page.add_rows(
+      {"warren_kafka_old_transaction_seconds", Type::gauge,
+       "Age of the ten oldest Kafka transactions that have held readers back for too long"},
+      std::clamp<std::size_t>(rows.size(), 1, max_named_queues),
+      [&rows](Text& text, std::size_t row) {
+        const KafkaTransaction old = rows.empty() ? KafkaTransaction() : rows[row];
+        text.label("vhost", old.vhost)
+            .label("transactional_id", old.transactional_id)
+            .sample(static_cast<double>(old.open_ms) / 1000);
+      });
+}
+
 // Before the first request, it has one sample of 0.
 void add_kafka_responses(Page& page, const metrics::Totals& totals) {
   page.add_samples({"warren_kafka_responses_total", Type::counter,
@@ -87,6 +100,7 @@ void add_kafka_families(Page& page, const Readings& readings) {
             "Lags of Kafka groups that are missing because a leader did not answer"},
            static_cast<double>(topics.unknown_lags));
   add_group_troubles(page, topics);
+  add_old_transactions(page, topics.old_transactions);
   add_kafka_responses(page, readings.clients.totals);
 }
 

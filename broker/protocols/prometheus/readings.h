@@ -150,6 +150,11 @@ struct KafkaGroupLag {
   std::uint64_t records = 0;
 };
 
+struct KafkaTransaction {
+  std::string vhost, transactional_id;
+  std::uint64_t open_ms = 0;
+};
+
 // Of the partitions that this node leads, and of the groups that it coordinates.
 struct KafkaReadings {
   std::uint64_t topics = 0, partitions = 0, unknown_lags = 0;
@@ -157,6 +162,7 @@ struct KafkaReadings {
   // The worst first.
   std::vector<KafkaGroupLag> lags, behind;
   std::vector<KafkaGroup> rebalancing;
+  std::vector<KafkaTransaction> old_transactions;
 };
 
 // Of the links that this node owns.
