@@ -3,10 +3,12 @@
 from consumer_rows_test import LAPTOP, is_scrolled
 from kafka_client import KafkaClient
 from kafka_cluster import KAFKA_OFFSET
+from kafka_transactions import TransactionalProducer, visible_values
 from nodes import api_of, running
 from playwright.sync_api import expect
 from stream_pages_test import expect_cells
 from ui import WIDE, Ui, button, fill
+from warren_cluster import wait_until
 
 
 def test_a_group_that_is_behind_is_found_from_its_stream_and_reset(ui, node, api):
@@ -48,6 +50,19 @@ def test_a_group_that_is_behind_is_found_from_its_stream_and_reset(ui, node, api
         assert client.committed("ranking", "visits", 1)[0] == -1
     api.do("DELETE", "stream/super-streams/%2F/visits")
     ui.page.set_viewport_size(WIDE)
+
+
+def test_an_open_transaction_is_aborted(ui, node, api):
+    with KafkaClient((node.host(1), node.port(1) + KAFKA_OFFSET)) as client:
+        client.create_topic("ledger")
+        TransactionalProducer(client, "booking/1").send("ledger", 0, [b"undecided"])
+        client.produce("ledger", 0, [b"held back"])
+        ui.open("/kafka-transactions")
+        expect_cells(ui.row("booking/1"), {"State": "Ongoing", "Partitions": "ledger-0"})
+        ui.act("Abort", within=ui.row("booking/1"), warning="discarded in all partitions")
+        expect(ui.row("booking/1")).to_have_count(0)
+        assert wait_until(lambda: visible_values(client, "ledger")) == [b"held back"]
+    api.do("DELETE", "stream/super-streams/%2F/ledger")
 
 
 def test_the_pages_are_offered_only_with_kafka_or_its_data(browser):

@@ -21,6 +21,7 @@ VIEWS = {
     "kafka-topic": ("/kafka-topics/shop/audit", "End offset"),
     "kafka-records": ("/kafka-topics/shop/audit?tab=records&start=oldest", "48202"),
     "kafka-settings": ("/kafka-topics/shop/audit?tab=settings", "cleanup.policy"),
+    "kafka-transactions": ("/kafka-transactions", "from its first write"),
     "kafka-groups": ("/kafka-groups", "analytics"),
     "kafka-group": ("/kafka-groups/shop/analytics", "Committed offset"),
     "exchanges": ("/exchanges?vhost=shop", "storefront"),

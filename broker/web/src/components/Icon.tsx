@@ -6,6 +6,7 @@ const shapes = {
   topic: "M2 5h16M2 10h11M2 15h14",
   group:
     "M7 4a2.5 2.5 0 1 0 0 5 2.5 2.5 0 0 0 0-5M2 16c0-5 10-5 10 0M13 4c3 1 3 4 0 5M15 12q3 1 3 4",
+  transaction: "M6 3H3v14h3M14 3h3v14h-3M7 10l2 2 4-4",
   exchange: "M2 10h16M6 10c4 0 3-6 8-6h4M6 10c4 0 3 6 8 6h4",
   route: "M17 3 3 9l6 2 2 6z",
   shovel: "M8 4H3v12h5M7 10h11M14 6l4 4-4 4",

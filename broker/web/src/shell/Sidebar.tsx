@@ -33,6 +33,7 @@ const groups: Record<string, Item[]> = {
     ["Channels", "/channels", "channel"],
     ["Consumers", "/consumers", "consumer"],
     ["Kafka groups", "/kafka-groups", "group"],
+    ["Kafka transactions", "/kafka-transactions", "transaction"],
     ["MQTT sessions", "/mqtt-sessions", "device"],
   ],
   Admin: [

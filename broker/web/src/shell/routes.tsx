@@ -18,6 +18,7 @@ import { RoutingPage } from "../exchanges/RoutingPage";
 import { FederationPage } from "../federation/FederationPage";
 import { GroupPage, GroupsPage } from "../kafka/groups";
 import { TopicPage, TopicsPage } from "../kafka/topics";
+import { TransactionsPage } from "../kafka/transactions";
 import { RetainedMessagePage, RetainedMessagesPage } from "../mqtt/retained";
 import { MqttSessionPage, MqttSessionsPage } from "../mqtt/sessions";
 import { OverviewPage } from "../overview/OverviewPage";
@@ -46,6 +47,7 @@ const routes: Route[] = [
   ["/streams", () => <StreamsPage />],
   ["/kafka-topics", () => <TopicsPage />],
   ["/kafka-topics/*/*", (vhost, name) => <TopicPage vhost={vhost} name={name} />],
+  ["/kafka-transactions", () => <TransactionsPage />],
   ["/kafka-groups", () => <GroupsPage />],
   ["/kafka-groups/*/*", (vhost, name) => <GroupPage vhost={vhost} name={name} />],
   ["/exchanges", () => <ExchangesPage />],
