@@ -14,6 +14,12 @@ pkg_check_modules(LIBZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(DEFLATE REQUIRED IMPORTED_TARGET libdeflate)
 # Not through pkg-config, so that the packages get the build of Snappy that their RocksDB uses.
 find_package(Snappy REQUIRED)
+# Likewise for the RE2 that their gRPC uses. Debian has no CMake package for it.
+find_library(RE2_LIBRARY re2 REQUIRED)
+find_path(RE2_INCLUDE_DIR re2/re2.h REQUIRED)
+add_library(Warren::re2 UNKNOWN IMPORTED GLOBAL)
+set_target_properties(Warren::re2 PROPERTIES
+  IMPORTED_LOCATION ${RE2_LIBRARY} INTERFACE_INCLUDE_DIRECTORIES ${RE2_INCLUDE_DIR})
 
 # The edges of docs/architecture.md. An arrow only points down.
 set(b ${CMAKE_CURRENT_SOURCE_DIR})
@@ -74,7 +80,7 @@ warren_library(stream_protocol DIR ${b}/protocols/stream_protocol
 warren_library(kafka_groups DIR ${b}/protocols/kafka/groups ${b}/protocols/kafka/transactions
   DEPS queue_group kafka_codec)
 warren_library(kafka DIR ${b}/protocols/kafka EXCLUDE "/protocols/kafka/(codec|groups|transactions)/"
-  DEPS kafka_codec kafka_groups records service net auth config metrics)
+  DEPS kafka_codec kafka_groups records service net auth config metrics Warren::re2)
 warren_library(prometheus DIR ${b}/protocols/prometheus
   DEPS net inspect catalog runtime metrics Boost::url)
 warren_library(amqp_client DIR ${b}/amqp_client DEPS amqp_codec amqp10_codec runtime tls Boost::url)

@@ -56,7 +56,7 @@ LIBRARIES = (
     (r"spdlog/", "spdlog"), (r"openssl/", "openssl"), (r"CLI/", "cli"),
     (r"google/protobuf/", "protobuf"), (r"absl/container/btree_", "btree"),
     (r"(grpc(pp)?|absl)/", "grpc"),
-    (r"cjose/", "cjose"), (r"(open)?ldap\.h", "ldap"),
+    (r"cjose/", "cjose"), (r"(open)?ldap\.h", "ldap"), (r"re2/", "re2"),
     (r"sanitizer/", None),
     (r"(sys|netinet|arpa|linux)/|(unistd|pthread|fcntl|signal|time|netdb|poll)\.h", "posix"),
     (r"[a-z_0-9]+(\.h)?$", None),

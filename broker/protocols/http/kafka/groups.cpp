@@ -47,6 +47,7 @@ json::object kafka_group_json(const kafka::GroupSummary& summary, Milliseconds r
   json::object out{{"vhost", group.vhost},
                    {"name", group.name},
                    {"state", std::string(kafka::state_name(group.state))},
+                   {"type", std::string(group.type())},
                    {"protocol_type", group.protocol_type},
                    {"assignor", group.protocol},
                    {"generation", group.generation},
@@ -59,11 +60,10 @@ json::object kafka_group_json(const kafka::GroupSummary& summary, Milliseconds r
   return out;
 }
 
-// Returns nothing unless the group is a stable one of consumers.
+// Returns nothing unless the group consists of consumers, and has assignments.
 std::optional<std::vector<kafka::AssignedTopic>> assignment_of(
     const kafka::GroupDescription& group, const kafka::MemberDescription& member) {
-  if (group.protocol_type != kafka::consumer_protocol_type ||
-      group.state != kafka::GroupState::stable)
+  if (group.protocol_type != kafka::consumer_protocol_type || !group.has_assignments())
     return std::nullopt;
   return kafka::assigned_topics(member.assignment);
 }

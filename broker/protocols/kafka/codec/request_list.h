@@ -34,6 +34,7 @@
 #include "broker/protocols/kafka/codec/messages/delete_records.h"
 
 // Groups.
+#include "broker/protocols/kafka/codec/messages/consumer_groups.h"
 #include "broker/protocols/kafka/codec/messages/group_members.h"
 #include "broker/protocols/kafka/codec/messages/group_offsets.h"
 #include "broker/protocols/kafka/codec/messages/group_tools.h"
@@ -78,6 +79,7 @@ void for_each_request(auto visit) {
   visit_requests<FindCoordinatorRequest, JoinGroupRequest, SyncGroupRequest, HeartbeatRequest,
                  LeaveGroupRequest, OffsetCommitRequest, OffsetFetchRequest, OffsetDeleteRequest,
                  DescribeGroupsRequest, ListGroupsRequest, DeleteGroupsRequest>(visit);
+  visit_requests<ConsumerGroupHeartbeatRequest, ConsumerGroupDescribeRequest>(visit);
 
   // Users.
   visit_requests<DescribeUserScramCredentialsRequest>(visit);

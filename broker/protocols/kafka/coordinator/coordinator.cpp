@@ -33,8 +33,12 @@ Coordinator::Listed present_groups(std::vector<ListedGroup> listed,
 }
 
 // A page may begin with further offsets of the previous page's last group.
-void append_page(std::vector<ListedGroup> page, std::vector<ListedGroup>& all) {
-  for (ListedGroup& group : page) {
+void append_page(GroupPage& page, std::vector<ListedGroup>& all) {
+  if (page.consumers)
+    for (auto& [position, detail] : *page.consumers)
+      if (position < page.groups.size())
+        page.groups[position].description.consumers = std::move(detail);
+  for (ListedGroup& group : page.groups) {
     ListedGroup* last = all.empty() ? nullptr : &all.back();
     if (last == nullptr || last->vhost_id != group.vhost_id ||
         last->description.vhost != group.description.vhost ||
@@ -184,7 +188,7 @@ void Coordinator::read_page(const std::shared_ptr<Listing>& listing) {
       [this, listing](const std::optional<Bytes>& bytes) {
         auto page = bytes ? decode_fields<GroupPage>(bytes->view()) : std::nullopt;
         if (!page) return listing->done(std::unexpected(ErrorCode::coordinator_not_available));
-        append_page(std::move(page->groups), listing->groups);
+        append_page(*page, listing->groups);
         if (!page->next)
           return listing->done(present_groups(std::move(listing->groups), channel_.catalog()));
         std::get<ListQuery>(listing->query).from = *std::move(page->next);

@@ -10,6 +10,7 @@
 #include <optional>
 #include <vector>
 
+#include "broker/protocols/kafka/coordinator/consumer_coordinator.h"
 #include "broker/protocols/kafka/coordinator/group_channel.h"
 #include "broker/protocols/kafka/groups/group_queries.h"
 
@@ -30,6 +31,7 @@ class Coordinator {
   explicit Coordinator(const CoordinatorPorts& ports) : channel_(ports) {}
 
   GroupChannel& channel() { return channel_; }
+  ConsumerCoordinator& consumers() { return consumers_; }
 
   // Both wait for the other members, for as long as the group's leader answers. `on_stored` runs
   // before that wait, once the group has the request's data.
@@ -61,6 +63,7 @@ class Coordinator {
   void read_page(const std::shared_ptr<Listing>& listing);
 
   GroupChannel channel_;
+  ConsumerCoordinator consumers_{channel_};
 };
 
 }  // namespace warren::kafka

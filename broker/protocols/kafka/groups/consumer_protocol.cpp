@@ -2,6 +2,7 @@
 // assignment, an array of partitions (i32) follows each name. No version is flexible.
 #include "broker/protocols/kafka/groups/consumer_protocol.h"
 
+#include "broker/base/codec.h"
 #include "broker/protocols/kafka/codec/reader.h"
 
 namespace warren::kafka {
@@ -27,6 +28,22 @@ std::optional<std::vector<std::string_view>> subscribed_topics(std::string_view 
 std::optional<std::vector<AssignedTopic>> assigned_topics(std::string_view assignment) {
   if (assignment.empty()) return std::vector<AssignedTopic>();
   return leading_array<AssignedTopic>(assignment);
+}
+
+// Version 0, with empty user data.
+std::string encode_assignment(const std::vector<AssignedTopic>& topics) {
+  ByteWriter out(std::string(2, '\0'));
+  out.u32_be(static_cast<std::uint32_t>(topics.size()));
+  for (const auto& [topic, partitions] : topics) {
+    out.u8(static_cast<std::uint8_t>(topic.size() >> 8));
+    out.u8(static_cast<std::uint8_t>(topic.size()));
+    out.raw(topic);
+    out.u32_be(static_cast<std::uint32_t>(partitions.size()));
+    for (const std::int32_t partition : partitions)
+      out.u32_be(static_cast<std::uint32_t>(partition));
+  }
+  out.u32_be(0);
+  return out.take();
 }
 
 }  // namespace warren::kafka

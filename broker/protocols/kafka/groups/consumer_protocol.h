@@ -1,5 +1,5 @@
 // Reads the metadata and the assignments of groups whose protocol type is "consumer". Those of
-// other types are opaque. Both functions read only the fields that all versions begin with, and
+// other types are opaque. The readers read only the fields that all versions begin with, and
 // return nothing if these are malformed. Pure.
 #pragma once
 
@@ -25,5 +25,6 @@ struct AssignedTopic {
 std::optional<std::vector<std::string_view>> subscribed_topics(std::string_view metadata);
 // An empty assignment has no topics.
 std::optional<std::vector<AssignedTopic>> assigned_topics(std::string_view assignment);
+std::string encode_assignment(const std::vector<AssignedTopic>& topics);
 
 }  // namespace warren::kafka

@@ -17,6 +17,7 @@
 
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
+#include "broker/catalog/topics/topic_commands.h"
 
 namespace warren::kafka {
 
@@ -26,6 +27,11 @@ constexpr std::uint8_t group_format_version = 1;
 class FieldWriter {
  public:
   void operator()(const auto&... values) { (write(values), ...); }
+  // For a field that was added at the end of a whole format. It takes no bytes unless it is set.
+  template <typename T>
+  void trailing(const std::optional<T>& value) {
+    if (value) write(*value);
+  }
   std::string take() { return out_.take(); }
 
  private:
@@ -41,6 +47,7 @@ class FieldWriter {
       T::fields(value, *this);
   }
   void write(const std::string& value) { out_.string(value); }
+  void write(const catalog::TopicId& id) { (*this)(id.high, id.low); }
   template <typename Tag, typename Integer>
   void write(const Strong<Tag, Integer>& id) {
     out_.varint(id.value);
@@ -78,6 +85,10 @@ class FieldReader {
   }
 
   void operator()(auto&... values) { (read(values), ...); }
+  template <typename T>
+  void trailing(std::optional<T>& value) {
+    if (ok() && !in_.at_end()) read(value.emplace(T{}));
+  }
   // Whether the input was well-formed, and nothing is left of it.
   bool is_complete() const { return ok() && in_.at_end(); }
 
@@ -97,6 +108,7 @@ class FieldReader {
     }
   }
   void read(std::string& value) { value = in_.string(); }
+  void read(catalog::TopicId& id) { (*this)(id.high, id.low); }
   template <typename Tag, typename Integer>
   void read(Strong<Tag, Integer>& id) {
     read(id.value);

@@ -18,15 +18,18 @@ constexpr std::size_t bytes_per_group = 768;
 struct Group::Applier {
   Applied operator()(const group_action::Barrier&) const { return {}; }
   Applied operator()(group_action::Join& join) const {
-    return {group.record_.membership.join(std::move(join), change), true};
+    return {group.join(std::move(join), change), true};
   }
   Applied operator()(group_action::Sync& sync) const {
     return {{group.record_.membership.sync(std::move(sync), change)}, true};
   }
   Applied operator()(const group_action::Leave& leave) const {
+    if (auto& consumers = group.record_.consumers)
+      return {{consumers->leave(leave.member, change)}, true};
     return {{group.record_.membership.leave(leave.member, change)}, true};
   }
   Applied operator()(const group_action::TimeOut& timeouts) const {
+    if (auto& consumers = group.record_.consumers) consumers->time_out(timeouts, change);
     group.record_.membership.time_out(timeouts, change);
     return {{}, true};
   }
@@ -59,6 +62,13 @@ struct Group::Applier {
     group.end_transaction(marker, change);
     return {};
   }
+  Applied operator()(const group_action::Heartbeat& heartbeat) const {
+    return {group.heartbeat(heartbeat, change), true};
+  }
+  Applied operator()(const group_action::Assign& assign) const {
+    if (auto& consumers = group.record_.consumers) consumers->assign(assign, change);
+    return {{}, true};
+  }
 
   Group& group;
   CatalogIndex catalog_index;
@@ -75,7 +85,7 @@ Group::Group(std::uint64_t number, GroupRecord record, OffsetBlocks& changed_blo
 }
 
 void Group::measure_record() {
-  membership_bytes_ = membership().memory_bytes();
+  membership_bytes_ = membership().memory_bytes() + (consumers() ? consumers()->memory_bytes() : 0);
   record_bytes_ = bytes_per_group + 2 * (record_.key.vhost.size() + record_.key.name.size()) +
                   membership_bytes_;
 }
@@ -94,9 +104,32 @@ Group::Applied Group::apply(GroupCommand command, Change& change) {
   return applied;
 }
 
+// The first member of an empty group chooses its protocol.
+GroupOutcome Group::join(group_action::Join join, Change& change) {
+  if (consumers() && state() != GroupState::empty) return {ErrorCode::inconsistent_group_protocol};
+  const GroupOutcome outcome = record_.membership.join(std::move(join), change);
+  if (outcome.error == ErrorCode::none) record_.consumers.reset();
+  return outcome;
+}
+
+GroupOutcome Group::heartbeat(const group_action::Heartbeat& heartbeat, Change& change) {
+  if (consumers()) return record_.consumers->heartbeat(heartbeat, change);
+  if (heartbeat.epoch != group_action::Heartbeat::joins) return {ErrorCode::unknown_member_id};
+  if (state() != GroupState::empty) return {ErrorCode::group_id_not_found};
+  ConsumerMembership first;
+  const GroupOutcome outcome = first.heartbeat(heartbeat, change);
+  if (outcome.error != ErrorCode::none) return outcome;
+  record_.consumers = std::move(first);
+  record_.membership = Membership(change.now);
+  record_.membership.restore_protocol_type(std::string(consumer_protocol_type));
+  return outcome;
+}
+
 Group::Applied Group::commit(group_action::Commit commit, CatalogIndex catalog_index,
                              Change& change) {
-  ErrorCode error = membership().admit_commit(commit.member, commit.generation, change);
+  ErrorCode error = consumers()
+                        ? consumers()->admit_commit(commit)
+                        : membership().admit_commit(commit.member, commit.generation, change);
   if (error != ErrorCode::none) return {{error}};
   // A member learned its generation after that began, so its commit is newer than anything before.
   if (commit.generation >= 0) change.seen = std::max(change.seen, membership().generation_start());
@@ -129,9 +162,11 @@ Group::Applied Group::commit_in_transaction(group_action::CommitInTransaction ac
 // owner of a partition waits for its pending offset.
 ErrorCode Group::admit_in_transaction(const group_action::Commit& commit) const {
   const bool names_member = !commit.member.id.empty() || commit.member.instance_id;
-  if (commit.generation < 0 && (!names_member || membership().state() == GroupState::empty))
+  if (commit.generation < 0 && (!names_member || state() == GroupState::empty))
     return ErrorCode::none;
-  return membership().check(commit.member, commit.generation);
+  if (!consumers()) return membership().check(commit.member, commit.generation);
+  const ErrorCode error = consumers()->admit_commit(commit);
+  return error == ErrorCode::stale_member_epoch ? ErrorCode::illegal_generation : error;
 }
 
 // Offsets take effect in the order of their writes, whatever the order of the markers is.
@@ -166,9 +201,9 @@ ErrorCode Group::check_offsets(const std::vector<TopicOffsets>& topics, CatalogI
 }
 
 ErrorCode Group::delete_offsets(const group_action::DeleteOffsets& deletion, const Change& change) {
-  if (membership().state() != GroupState::empty) {
+  if (state() != GroupState::empty) {
     if (membership().protocol_type() != consumer_protocol_type) return ErrorCode::non_empty_group;
-    const auto subscriptions = membership().subscriptions();
+    const auto subscriptions = subscribed_names();
     if (!subscriptions || subscriptions->contains(deletion.topic))
       return ErrorCode::group_subscribed_to_topic;
   }
@@ -183,8 +218,7 @@ ErrorCode Group::delete_offsets(const group_action::DeleteOffsets& deletion, con
 }
 
 ErrorCode Group::check_deletion(const Change& change) const {
-  if (membership().state() != GroupState::empty || pending_.has_open())
-    return ErrorCode::non_empty_group;
+  if (state() != GroupState::empty || pending_.has_open()) return ErrorCode::non_empty_group;
   for (const auto& [topic, partitions] : offsets_.topics())
     for (const auto& [partition, offset] : partitions)
       if (!change.may_replace(offset.write)) return write_conflict;
@@ -213,6 +247,10 @@ Group::Applied Group::truncate(const group_action::Truncate& truncate, Change& c
         offsets_.put(topic, {partition, old.stream, end->second, -1, old.metadata}, old.write,
                      old.committed_at);
   pending_.truncate(truncate);
+  if (consumers() && state() != GroupState::empty) {
+    record_.consumers->remove_all(change);
+    return {{}, true};
+  }
   if (membership().members().empty()) return {};
   record_.membership.remove_all(change);
   return {{}, true};
@@ -253,22 +291,29 @@ OffsetTable::Filter Group::expired_at(Stamp now) const {
   const auto is_old = [now, retention_ms = record_.retention_ms](Stamp since) {
     return now >= since && now.value - since.value >= retention_ms;
   };
-  if (membership().state() == GroupState::empty && is_old(membership().state_since()))
+  if (state() == GroupState::empty && is_old(state_since()))
     return [is_old](const std::string&, const StoredOffset& offset) {
       return is_old(offset.committed_at);
     };
-  auto subscriptions =
-      membership().state() == GroupState::stable ? membership().subscriptions() : std::nullopt;
+  auto subscriptions = state() == GroupState::stable ? subscribed_names() : std::nullopt;
   return [is_old, subscriptions = std::move(subscriptions)](const std::string& topic,
                                                             const StoredOffset& offset) {
     return subscriptions && is_old(offset.committed_at) && !subscriptions->contains(topic);
   };
 }
 
+Stamp Group::state_since() const {
+  return consumers() ? consumers()->state_since() : membership().state_since();
+}
+
+std::optional<std::set<std::string_view>> Group::subscribed_names() const {
+  return consumers() ? consumers()->subscribed_names() : membership().subscriptions();
+}
+
 bool Group::is_abandoned(Stamp now) const {
-  return membership().state() == GroupState::empty && membership().pending().empty() &&
+  return state() == GroupState::empty && membership().pending().empty() &&
          offsets_.topics().empty() && pending_.producers().empty() &&
-         now >= membership().state_since().next(std::min(linger_ms, record_.retention_ms));
+         now >= state_since().next(std::min(linger_ms, record_.retention_ms));
 }
 
 }  // namespace warren::kafka

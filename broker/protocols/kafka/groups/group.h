@@ -5,9 +5,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "broker/protocols/kafka/groups/consumers/consumer_membership.h"
 #include "broker/protocols/kafka/groups/group_limits.h"
 #include "broker/protocols/kafka/groups/membership.h"
 #include "broker/protocols/kafka/groups/offset_table.h"
@@ -22,9 +25,11 @@ struct GroupRecord {
   CatalogIndex catalog_index;
   std::uint64_t retention_ms = group_limits::default_retention_ms;
   Membership membership;
+  std::optional<ConsumerMembership> consumers{};  // if it is set, `membership` is empty
 
   static void fields(auto& self, auto& io) {
     io(self.key, self.catalog_index, self.retention_ms, self.membership);
+    io.trailing(self.consumers);
   }
 };
 
@@ -51,6 +56,11 @@ class Group {
   std::uint64_t number() const { return number_; }
   const GroupRecord& record() const { return record_; }
   const Membership& membership() const { return record_.membership; }
+  // Null for a classic group.
+  const ConsumerMembership* consumers() const {
+    return record_.consumers ? &*record_.consumers : nullptr;
+  }
+  GroupState state() const { return consumers() ? consumers()->state() : membership().state(); }
   const OffsetTable& offsets() const { return offsets_; }
   OffsetTable& offsets() { return offsets_; }
   const PendingOffsets& pending_offsets() const { return pending_; }
@@ -68,6 +78,8 @@ class Group {
  private:
   struct Applier;
 
+  GroupOutcome join(group_action::Join join, Change& change);
+  GroupOutcome heartbeat(const group_action::Heartbeat& heartbeat, Change& change);
   Applied commit(group_action::Commit commit, CatalogIndex catalog_index, Change& change);
   Applied commit_in_transaction(group_action::CommitInTransaction action,
                                 CatalogIndex catalog_index, Change& change);
@@ -82,6 +94,9 @@ class Group {
   // Returns true if the whole group is to be removed.
   bool sweep(const group_action::Sweep& sweep, Stamp now);
   OffsetTable::Filter expired_at(Stamp now) const;
+  Stamp state_since() const;
+  // See Membership::subscriptions().
+  std::optional<std::set<std::string_view>> subscribed_names() const;
   bool is_abandoned(Stamp now) const;
   void measure_record();
 

@@ -5,6 +5,8 @@
 #include <tuple>
 #include <utility>
 
+#include "broker/protocols/kafka/groups/consumers/consumer_answers.h"
+
 namespace warren::kafka {
 
 namespace {
@@ -58,7 +60,9 @@ class PageBuilder {
     }
     page_.groups.push_back({summary(group), key.vhost_id, group.record().catalog_index});
     bytes_ += bytes_per_listed_item + key.vhost.size() + key.name.size();
-    if (query_.detail.members && from.topic.empty()) add_members(group.membership());
+    const bool lists_members = query_.detail.members && from.topic.empty();
+    if (group.consumers()) add_consumers(*group.consumers(), lists_members);
+    if (lists_members) add_members(group.membership());
     if (!query_.detail.offsets) return true;
     return query_.wanted ? add_wanted_offsets(group, from) : add_all_offsets(group, from);
   }
@@ -67,10 +71,11 @@ class PageBuilder {
  private:
   GroupDescription summary(const Group& group) const {
     const Membership& membership = group.membership();
-    const RebalanceRun run = membership.rebalances(now_);
+    const RebalanceRun run =
+        group.consumers() ? group.consumers()->rebalances(now_) : membership.rebalances(now_);
     return {.vhost = group.record().key.vhost,
             .name = group.record().key.name,
-            .state = membership.state(),
+            .state = group.state(),
             .protocol_type = membership.protocol_type(),
             .protocol = membership.state() == GroupState::stable ? membership.protocol() : "",
             .generation = membership.generation(),
@@ -78,6 +83,18 @@ class PageBuilder {
             .member_count = static_cast<std::uint32_t>(membership.members().size()),
             .rebalancing_ms = now_ > run.since ? now_.value - run.since.value : 0,
             .rebalances = run.count};
+  }
+
+  void add_consumers(const ConsumerMembership& consumers, bool lists_members) {
+    GroupDescription& description = page_.groups.back().description;
+    description.protocol = assignor_name(consumers.assignor());
+    description.generation = consumers.epoch();
+    description.member_count = static_cast<std::uint32_t>(consumers.members().size());
+    if (!page_.consumers) page_.consumers.emplace();
+    ConsumerGroupDetail& detail = (*page_.consumers)[page_.groups.size() - 1];
+    if (!lists_members) return;
+    detail = describe_consumers(consumers, description);
+    bytes_ += consumers.memory_bytes();
   }
 
   void add_members(const Membership& membership) {
@@ -156,6 +173,8 @@ MemberAnswer answer_member(const Group* group, const MemberQuery& query) {
 FetchCheck check_fetch(const Group* group, const FetchCheckQuery& query) {
   FetchCheck check;
   if (group == nullptr) return check;
+  if (group->consumers() && (!query.member_id.empty() || query.member_epoch >= 0))
+    check.error = group->consumers()->check_epoch({query.member_id}, query.member_epoch);
   if (query.requires_stable) check.unstable = group->pending_offsets().partitions();
   return check;
 }

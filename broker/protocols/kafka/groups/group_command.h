@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "broker/protocols/kafka/codec/error_code.h"
+#include "broker/protocols/kafka/groups/consumers/subscription.h"
 #include "broker/protocols/kafka/groups/group_key.h"
 #include "broker/queue/client_command.h"
 
@@ -193,6 +194,42 @@ struct EndTransaction {
   static void fields(auto& self, auto& io) { io(self.transaction, self.commits); }
 };
 
+// A heartbeat of KIP-848. Unless the member leaves, the outcome's value is its epoch.
+struct Heartbeat {
+  static constexpr std::int32_t joins = 0, leaves = -1, leaves_temporarily = -2;
+  // The outcome's value if the client must send it again on the same connection.
+  static constexpr std::uint64_t must_be_repeated = 0;
+
+  MemberName member;
+  std::int32_t epoch = joins;
+  std::uint32_t session_timeout_ms = 0;
+  // Each of these may be unset if it has not changed. A join needs the last two.
+  std::optional<std::uint32_t> rebalance_timeout_ms{};
+  std::optional<std::vector<std::string>> names{};
+  std::optional<std::string> pattern{};
+  std::optional<Assignor> assignor{};
+  std::optional<PartitionSet> owned{};
+  std::optional<Subscription> resolved{};
+  // Only a join stores these.
+  std::string client_id{}, client_host{};
+  std::optional<std::string> rack{};
+
+  static void fields(auto& self, auto& io) {
+    io(self.member, self.epoch, self.session_timeout_ms, self.rebalance_timeout_ms, self.names,
+       self.pattern, self.assignor, self.owned, self.resolved, self.client_id, self.client_host,
+       self.rack);
+  }
+};
+
+// The target that a leader has computed for an epoch of a ConsumerMembership.
+struct Assign {
+  std::uint64_t membership = 0;  // its number
+  std::int32_t epoch = 0;
+  TargetAssignment targets{};
+
+  static void fields(auto& self, auto& io) { io(self.membership, self.epoch, self.targets); }
+};
+
 }  // namespace group_action
 
 using GroupAction =
@@ -200,7 +237,8 @@ using GroupAction =
                  group_action::Commit, group_action::DeleteOffsets, group_action::Delete,
                  group_action::Restore, group_action::TimeOut, group_action::Sweep,
                  group_action::Truncate, group_action::OpenTransaction,
-                 group_action::CommitInTransaction, group_action::EndTransaction>;
+                 group_action::CommitInTransaction, group_action::EndTransaction,
+                 group_action::Heartbeat, group_action::Assign>;
 
 struct GroupCommand {
   GroupKey key;

@@ -11,6 +11,8 @@ constexpr std::size_t name_bytes = 1024;
 // Including pending ones. Each join visits all members.
 constexpr std::size_t members = 4096;
 constexpr std::size_t protocols = 32;  // of one member
+// That the members of KIP-848 subscribe to. Each heartbeat visits them all.
+constexpr std::size_t partitions = 100'000;
 // The metadata and assignments of a group. They reach its leading member in one response.
 constexpr std::size_t membership_bytes = 8u << 20;
 constexpr std::size_t offset_metadata_bytes = 4096;  // Kafka's default

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -74,8 +75,13 @@ struct ListedGroup {
 struct GroupPage {
   std::vector<ListedGroup> groups;
   std::optional<ListCursor> next;
+  // For the groups of KIP-848, by their positions.
+  std::optional<std::map<std::size_t, ConsumerGroupDetail>> consumers{};
 
-  static void fields(auto& self, auto& io) { io(self.groups, self.next); }
+  static void fields(auto& self, auto& io) {
+    io(self.groups, self.next);
+    io.trailing(self.consumers);
+  }
 };
 
 struct ListQuery {
@@ -133,6 +139,30 @@ struct FetchCheckQuery {
   }
 };
 
-using GroupQuery = std::variant<MemberQuery, ListQuery, OpenTransactionsQuery, FetchCheckQuery>;
+struct ConsumerAnswer {
+  ErrorCode error = ErrorCode::none;
+  std::int32_t epoch = 0;
+  std::uint64_t last_write = 0;  // its epoch and its assignment do not change without this number
+  bool needs_command = false;    // apart from changes of its subscription
+  bool is_waiting = false;       // for the leader or for other members
+  PartitionSet assignment{};
+  Subscription subscription{};
+
+  static void fields(auto& self, auto& io) {
+    io(self.error, self.epoch, self.last_write, self.needs_command, self.is_waiting,
+       self.assignment, self.subscription);
+  }
+};
+
+// Renews the session of a member of KIP-848. Its answer is a ConsumerAnswer.
+struct ConsumerQuery {
+  GroupKey key;
+  group_action::Heartbeat heartbeat;
+
+  static void fields(auto& self, auto& io) { io(self.key, self.heartbeat); }
+};
+
+using GroupQuery =
+    std::variant<MemberQuery, ListQuery, OpenTransactionsQuery, FetchCheckQuery, ConsumerQuery>;
 
 }  // namespace warren::kafka

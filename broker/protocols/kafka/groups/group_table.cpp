@@ -7,6 +7,7 @@
 #include "broker/protocols/kafka/groups/group_table.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <variant>
 
@@ -27,7 +28,22 @@ bool is_storable(const PartitionOffset& offset) {
          offset.metadata.size() <= group_limits::offset_metadata_bytes;
 }
 
+bool is_well_formed_heartbeat(const group_action::Heartbeat& heartbeat) {
+  if (heartbeat.member.id.empty()) return false;
+  if (heartbeat.epoch == group_action::Heartbeat::joins && !(heartbeat.resolved && heartbeat.owned))
+    return false;
+  if (heartbeat.owned)
+    for (const auto& [id, partitions] : *heartbeat.owned)
+      if (!std::ranges::is_sorted(partitions)) return false;
+  if (!heartbeat.resolved) return true;
+  const std::vector<SubscribedTopic>& topics = heartbeat.resolved->topics;
+  return std::ranges::adjacent_find(topics, std::greater_equal(), &SubscribedTopic::name) ==
+         topics.end();
+}
+
 bool is_well_formed(const GroupAction& action) {
+  if (const auto* heartbeat = std::get_if<group_action::Heartbeat>(&action))
+    return is_well_formed_heartbeat(*heartbeat);
   if (const auto* restore = std::get_if<group_action::Restore>(&action))
     return is_storable(restore->offset);
   if (const auto* join = std::get_if<group_action::Join>(&action))
@@ -43,6 +59,8 @@ bool is_well_formed(const GroupAction& action) {
 
 bool creates_group(const GroupAction& action) {
   if (const auto* join = std::get_if<group_action::Join>(&action)) return join->is_new;
+  if (const auto* heartbeat = std::get_if<group_action::Heartbeat>(&action))
+    return heartbeat->epoch == group_action::Heartbeat::joins;
   if (const auto* commit = std::get_if<group_action::Commit>(&action))
     return commit->generation < 0;
   return std::holds_alternative<group_action::Restore>(action) ||
@@ -55,7 +73,8 @@ ErrorCode error_without_group(const GroupAction& action) {
     return ErrorCode::invalid_txn_state;
   const bool names_member = std::holds_alternative<group_action::Join>(action) ||
                             std::holds_alternative<group_action::Sync>(action) ||
-                            std::holds_alternative<group_action::Leave>(action);
+                            std::holds_alternative<group_action::Leave>(action) ||
+                            std::holds_alternative<group_action::Heartbeat>(action);
   return names_member ? ErrorCode::unknown_member_id : ErrorCode::group_id_not_found;
 }
 
@@ -251,7 +270,8 @@ bool GroupTable::restore(std::string_view key, std::string_view bytes) {
   if (!is_block) {
     auto record = decode_fields<GroupRecord>(bytes);
     if (!in.ok() || !in.at_end() || number > counter_ || group != by_number_.end() || !record ||
-        !record->membership.is_valid() || by_key_.contains(record->key))
+        !record->membership.is_valid() || (record->consumers && !record->consumers->is_valid()) ||
+        by_key_.contains(record->key))
       return false;
     insert(number, *std::move(record));
     return true;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <variant>
 
+#include "broker/protocols/kafka/groups/consumers/assignors.h"
+#include "broker/protocols/kafka/groups/consumers/consumer_answers.h"
 #include "broker/protocols/kafka/groups/field_codec.h"
 #include "broker/protocols/kafka/groups/group_answers.h"
 
@@ -82,7 +84,7 @@ void GroupWatch::check_timeouts(std::uint64_t number, BootTime now, GroupWorkDue
   const Group* group = find(number);
   if (group == nullptr) return;
   const Membership& membership = group->membership();
-  Watched next;
+  Watched next{.next_target = old.next_target, .target_epoch = old.target_epoch};
   group_action::TimeOut timeouts{term_};
   const auto has_passed = [&](BootTime since, std::uint32_t period_ms) {
     const BootTime due = std::max(since, listening_since_) + Milliseconds(period_ms);
@@ -98,6 +100,14 @@ void GroupWatch::check_timeouts(std::uint64_t number, BootTime now, GroupWorkDue
     check_member(member.number, membership.timeout_ms(member));
   for (const auto& [id, pending] : membership.pending())
     check_member(pending.number, pending.session_timeout_ms);
+  if (group->consumers())
+    for (const auto& [id, member] : group->consumers()->members()) {
+      check_member(member.session_timer, member.session_timeout_ms);
+      if (member.rebalance_timer != 0)
+        check_member(member.rebalance_timer, member.rebalance_timeout_ms);
+    }
+  if (group->consumers() && group->state() == GroupState::assigning)
+    report_target(*group, next, now, work);
   const PhaseTimer& timer = membership.timer();
   if (timer.number != 0 &&
       has_passed(clock_.time(std::max(timer.since, clock_.at)), timer.period_ms))
@@ -107,6 +117,21 @@ void GroupWatch::check_timeouts(std::uint64_t number, BootTime now, GroupWorkDue
   if (next.due == never) return;
   by_due_.emplace(next.due, number);
   watched_.emplace(number, std::move(next));
+}
+
+void GroupWatch::report_target(const Group& group, Watched& watched, BootTime now,
+                               GroupWorkDue& work) {
+  const ConsumerMembership& consumers = *group.consumers();
+  const auto due = [&]() -> BootTime {
+    const bool is_reported = watched.target_epoch == consumers.epoch();
+    return watched.next_target + (is_reported ? repeat_after : Milliseconds(0));
+  };
+  if (due() <= now) {
+    work.push_back({group.record().key, compute_target(consumers)});
+    watched.target_epoch = consumers.epoch();
+    watched.next_target = now + target_pause;
+  }
+  watched.due = std::min(watched.due, due());
 }
 
 void GroupWatch::sweep(const catalog::Snapshot& catalog, BootTime now, GroupWorkDue& work) {
@@ -132,6 +157,8 @@ bool GroupWatch::take_query(SessionId, const queue_group::PartQuery& query,
     answer(Bytes(encode_fields(list_open_transactions(table_, *open, clock_.stamp(now)))));
   else if (const auto* fetch = std::get_if<FetchCheckQuery>(&*decoded))
     answer(Bytes(encode_fields(check_fetch(table_.find(fetch->key), *fetch))));
+  else if (const auto* consumer = std::get_if<ConsumerQuery>(&*decoded))
+    answer(Bytes(encode_fields(take_consumer_query(*consumer, now))));
   else
     take_member_query(std::get<MemberQuery>(*std::move(decoded)), answer, now);
   return true;
@@ -150,6 +177,15 @@ void GroupWatch::take_member_query(MemberQuery query, const queue_group::PartAns
   if (result.error == ErrorCode::none || result.error == ErrorCode::rebalance_in_progress)
     watched_[group->number()].heard[group->membership().members().at(query.member.id).number] = now;
   answer(Bytes(encode_fields(result)));
+}
+
+ConsumerAnswer GroupWatch::take_consumer_query(const ConsumerQuery& query, BootTime now) {
+  const Group* group = table_.find(query.key);
+  ConsumerAnswer answer = answer_consumer(group, query);
+  if (answer.error != ErrorCode::none) return answer;
+  const ConsumerMember& member = group->consumers()->members().at(query.heartbeat.member.id);
+  watched_[group->number()].heard[member.session_timer] = now;
+  return answer;
 }
 
 void GroupWatch::answer_waiting(std::uint64_t number, bool even_if_pending) {

@@ -1,7 +1,7 @@
 // GroupWatch: the leader's part of Kafka's group coordinator. It answers heartbeats and listings,
-// keeps the joins and syncs that must wait, measures timeouts, and looks for expired offsets. None
-// of this is replicated, so every timeout starts again under a new leader. Owned by a QueueLeader;
-// pure: time is an argument. docs/internals/decisions/0054-kafka-groups.md.
+// keeps the joins and syncs that must wait, measures timeouts, computes targets, and looks for
+// expired offsets. None of this is replicated, so every timeout starts again under a new leader.
+// Owned by a QueueLeader; pure: time is an argument. docs/internals/decisions/0054-kafka-groups.md.
 #pragma once
 
 #include <cstddef>
@@ -30,6 +30,8 @@ class GroupWatch final : public queue_group::PartLeader {
   // notices a group without a quorum.
   static constexpr Milliseconds longest_wait{1'500};
   static constexpr Milliseconds repeat_after{1'000};
+  // The least time between two targets of a group, so that many joins share one.
+  static constexpr Milliseconds target_pause{100};
   // A leader that is this late for a deadline was frozen, and has not read its heartbeats.
   static constexpr Milliseconds stall{1'000};
   static constexpr Milliseconds sweep_period{60'000};
@@ -53,6 +55,8 @@ class GroupWatch final : public queue_group::PartLeader {
   struct Watched {
     std::map<std::uint64_t, BootTime> heard;  // by the member's number
     BootTime due = never;                     // no timeout ends earlier
+    BootTime next_target{0};                  // none is computed earlier
+    std::int32_t target_epoch = 0;            // of the last one
   };
   struct Waiting {
     std::uint64_t group = 0;
@@ -62,6 +66,8 @@ class GroupWatch final : public queue_group::PartLeader {
   };
 
   void take_member_query(MemberQuery query, const queue_group::PartAnswer& answer, BootTime now);
+  ConsumerAnswer take_consumer_query(const ConsumerQuery& query, BootTime now);
+  static void report_target(const Group& group, Watched& watched, BootTime now, GroupWorkDue& work);
   void follow_changes(BootTime now, GroupWorkDue& work);
   void check_timeouts(std::uint64_t number, BootTime now, GroupWorkDue& work);
   void answer_waiting(std::uint64_t number, bool even_if_pending);

@@ -289,11 +289,10 @@ std::optional<std::set<std::string_view>> Membership::subscriptions() const {
   return all;
 }
 
-RebalanceRun Membership::rebalances(Stamp now) const {
-  const bool has_settled =
-      state_ == GroupState::empty ||
-      (state_ == GroupState::stable && now >= state_since_.next(RebalanceRun::settle_ms));
-  return has_settled ? RebalanceRun{now, 0} : run_;
+RebalanceRun RebalanceRun::at(Stamp now, GroupState state, Stamp state_since) const {
+  const bool has_settled = state == GroupState::empty ||
+                           (state == GroupState::stable && now >= state_since.next(settle_ms));
+  return has_settled ? RebalanceRun{now, 0} : *this;
 }
 
 bool Membership::is_valid() const {

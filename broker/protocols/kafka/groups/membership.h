@@ -78,6 +78,9 @@ struct RebalanceRun {
   Stamp since{};
   std::uint32_t count = 0;
 
+  // What is left of it, for a group that has been in that state since that time.
+  RebalanceRun at(Stamp now, GroupState state, Stamp state_since) const;
+
   static void fields(auto& self, auto& io) { io(self.since, self.count); }
 };
 
@@ -108,7 +111,7 @@ class Membership {
   // The views point into the members. Returns nothing if the members are not consumers, or their
   // metadata cannot be read.
   std::optional<std::set<std::string_view>> subscriptions() const;
-  RebalanceRun rebalances(Stamp now) const;
+  RebalanceRun rebalances(Stamp now) const { return run_.at(now, state_, state_since_); }
   // Checks what the other functions rely on, after it was read from a snapshot.
   bool is_valid() const;
 

@@ -60,6 +60,8 @@ void handle(const Call<struct OffsetDeleteRequest>& call);
 void handle(const Call<struct DescribeGroupsRequest>& call);
 void handle(const Call<struct ListGroupsRequest>& call);
 void handle(const Call<struct DeleteGroupsRequest>& call);
+void handle(const Call<struct ConsumerGroupHeartbeatRequest>& call);
+void handle(const Call<struct ConsumerGroupDescribeRequest>& call);
 
 // Users.
 void handle(const Call<struct DescribeUserScramCredentialsRequest>& call);

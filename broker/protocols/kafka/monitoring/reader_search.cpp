@@ -30,11 +30,12 @@ struct SearchedPartition {
            });
   }
 
-  // During a rebalance there are no assignments, so the offsets decide.
+  // During a rebalance a partition may have no owner, so the offsets count too.
   bool is_read_by(const GroupDescription& group) const {
     if (group.member_count == 0 || group.protocol_type != consumer_protocol_type) return false;
-    if (group.state != GroupState::stable)
-      return std::ranges::count(group.offsets, stream, &CommittedOffset::stream) != 0;
+    if (group.state != GroupState::stable &&
+        std::ranges::count(group.offsets, stream, &CommittedOffset::stream) != 0)
+      return true;
     return std::ranges::any_of(group.members,
                                [this](const auto& member) { return is_assigned_to(member); });
   }

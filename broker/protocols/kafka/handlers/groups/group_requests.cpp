@@ -1,5 +1,6 @@
 #include "broker/protocols/kafka/handlers/groups/group_requests.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <set>
@@ -17,20 +18,16 @@ namespace {
 
 struct ConnectionCoordinator final : ConnectionPart {
   explicit ConnectionCoordinator(ConnectionContext& context)
-      : coordinator(coordinator_ports(context)), ran_at(context.node().reactor().now()) {
+      : coordinator(coordinator_ports(context)) {
     coordinator.channel().on_stale_command = [&context] {
       context.fail("its requests for a group were delayed, and could undo newer ones");
     };
   }
 
   // Another reactor may renew the routing lease before this one reads its sockets after a freeze.
-  void on_tick(BootTime now) override {
-    if (now - std::exchange(ran_at, now) > frozen_after) coordinator.channel().on_delay();
-  }
+  void on_tick(BootTime now) override { coordinator.channel().on_tick(now); }
 
-  static constexpr Milliseconds frozen_after{2'000};
   Coordinator coordinator;
-  BootTime ran_at;
 };
 
 ErrorCode group_verdict_error(Verdict verdict, ErrorCode denial) {
@@ -93,6 +90,13 @@ Broker coordinating_broker(const ConnectionContext& context, GroupId host, NodeI
   Broker broker = view.brokers().find_or_self(NodeId(node));
   broker.id = view.brokers().announced_id(broker.id);
   return broker;
+}
+
+std::string stored_client_id(std::string_view client_id) {
+  std::size_t size = std::min(client_id.size(), group_limits::name_bytes);
+  while (size > 0 && size < client_id.size() && (client_id[size] & 0xc0) == 0x80)
+    --size;
+  return std::string(client_id.substr(0, size));
 }
 
 void keep_distinct(std::vector<std::string_view>& names) {

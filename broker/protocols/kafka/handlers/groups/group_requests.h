@@ -27,6 +27,8 @@ GroupKey group_key(const ConnectionContext& context, std::string_view name);
 // The broker that coordinates the groups of `host`, whose leader may be unknown.
 Broker coordinating_broker(const ConnectionContext& context, GroupId host, NodeId leader);
 
+// A longer client id is cut at the beginning of a character.
+std::string stored_client_id(std::string_view client_id);
 // Removes later duplicates, so that a short request cannot cause a long response.
 void keep_distinct(std::vector<std::string_view>& names);
 

@@ -31,14 +31,6 @@ ErrorCode check_join(const JoinGroupRequest& request, const Settings& settings) 
   return ErrorCode::none;
 }
 
-// A longer client id is cut at the beginning of a character.
-std::string stored_client_id(std::string_view client_id) {
-  std::size_t size = std::min(client_id.size(), group_limits::name_bytes);
-  while (size > 0 && size < client_id.size() && (client_id[size] & 0xc0) == 0x80)
-    --size;
-  return std::string(client_id.substr(0, size));
-}
-
 // Kafka's tools expect a slash before the host, as Java prints an address.
 group_action::Join join_action(const Call<JoinGroupRequest>& call) {
   const JoinGroupRequest& request = call.request();

@@ -17,8 +17,6 @@ namespace warren::kafka {
 
 namespace {
 
-constexpr std::string_view classic_group_type = "classic";
-
 bool passes_group_filter(const std::vector<std::string_view>& filter, std::string_view value) {
   const auto lower = [](unsigned char letter) { return std::tolower(letter); };
   return filter.empty() || std::ranges::any_of(filter, [&](std::string_view wanted) {
@@ -29,9 +27,12 @@ bool passes_group_filter(const std::vector<std::string_view>& filter, std::strin
 class ListGroups : public std::enable_shared_from_this<ListGroups> {
  public:
   explicit ListGroups(Call<ListGroupsRequest> call) : call_(std::move(call)) {
-    for (const GroupState state : {GroupState::empty, GroupState::preparing_rebalance,
-                                   GroupState::completing_rebalance, GroupState::stable})
+    for (const GroupState state :
+         {GroupState::empty, GroupState::preparing_rebalance, GroupState::completing_rebalance,
+          GroupState::stable, GroupState::assigning, GroupState::reconciling})
       if (passes_group_filter(call_.request().states, state_name(state))) states_.push_back(state);
+    for (const std::string_view type : {classic_group_type, consumer_group_type})
+      if (passes_group_filter(call_.request().types, type)) types_.push_back(type);
   }
 
   void start() {
@@ -68,9 +69,9 @@ class ListGroups : public std::enable_shared_from_this<ListGroups> {
 
   void add(const std::vector<GroupDescription>& groups) {
     for (const GroupDescription& group : groups)
-      if (std::ranges::count(states_, group.state) > 0)
-        groups_.push_back(
-            {group.name, group.protocol_type, state_name(group.state), classic_group_type});
+      if (std::ranges::count(states_, group.state) > 0 &&
+          std::ranges::count(types_, group.type()) > 0)
+        groups_.push_back({group.name, group.protocol_type, state_name(group.state), group.type()});
   }
 
   // Kafka leaves out the groups of an offline coordinator too. An error would hide all other groups
@@ -102,13 +103,13 @@ class ListGroups : public std::enable_shared_from_this<ListGroups> {
 
   const Call<ListGroupsRequest> call_;
   std::vector<GroupState> states_;  // that are wanted
+  std::vector<std::string_view> types_;
   std::vector<ListGroupsResponse::Group> groups_;
 };
 
 }  // namespace
 
 void handle(const Call<ListGroupsRequest>& call) {
-  if (!passes_group_filter(call.request().types, classic_group_type)) return call.answer({});
   std::make_shared<ListGroups>(call)->start();
 }
 

@@ -1,5 +1,4 @@
-// OffsetFetch. Without transactions, every offset is stable. A group or a partition that a request
-// names twice is answered once.
+// OffsetFetch. A group or a partition that a request names twice is answered once.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -58,6 +57,17 @@ std::vector<AssignedTopic> partitions_with(const std::vector<CommittedOffset>& o
   return topics;
 }
 
+void hide_unstable(const std::vector<AssignedTopic>& unstable,
+                   std::vector<OffsetFetchResponse::Topic>& topics) {
+  for (OffsetFetchResponse::Topic& topic : topics) {
+    const auto found = std::ranges::lower_bound(unstable, topic.name, {}, &AssignedTopic::topic);
+    if (found == unstable.end() || found->topic != topic.name) continue;
+    for (OffsetFetchResponse::Partition& partition : topic.partitions)
+      if (std::ranges::binary_search(found->partitions, partition.index))
+        partition = {.index = partition.index, .error = ErrorCode::unstable_offset_commit};
+  }
+}
+
 class OffsetFetch : public std::enable_shared_from_this<OffsetFetch> {
  public:
   explicit OffsetFetch(Call<OffsetFetchRequest> call) : call_(std::move(call)) {}
@@ -85,18 +95,22 @@ class OffsetFetch : public std::enable_shared_from_this<OffsetFetch> {
     const OffsetFetchRequest::Group& group = call_.request().groups[index];
     std::optional<std::vector<AssignedTopic>> wanted;
     if (group.topics) wanted = wanted_partitions(*group.topics);
+    const FetchCheckQuery query{group_key(call_.context(), group.name),
+                                call_.request().requires_stable,
+                                std::string(group.member_id.value_or("")), group.member_epoch};
     coordinator_of(call_.context())
-        .fetch_offsets(group_key(call_.context(), group.name), wanted,
-                       [self = shared_from_this(), index, wanted,
-                        done = std::move(done)](Coordinator::Listed listed) {
-                         if (!listed) return done(listed.error());
-                         std::vector<CommittedOffset> offsets;
-                         if (!listed->empty()) offsets = std::move(listed->front().offsets);
-                         const auto partitions = wanted ? *wanted : partitions_with(offsets);
-                         self->groups_[index].topics =
-                             fetched_topics(partitions, std::move(offsets));
-                         done(ErrorCode::none);
-                       });
+        .fetch_checked_offsets(
+            query, wanted,
+            [self = shared_from_this(), index, wanted, done = std::move(done)](
+                Coordinator::Listed listed, const std::vector<AssignedTopic>& unstable) {
+              if (!listed) return done(listed.error());
+              std::vector<CommittedOffset> offsets;
+              if (!listed->empty()) offsets = std::move(listed->front().offsets);
+              const auto partitions = wanted ? *wanted : partitions_with(offsets);
+              self->groups_[index].topics = fetched_topics(partitions, std::move(offsets));
+              hide_unstable(unstable, self->groups_[index].topics);
+              done(ErrorCode::none);
+            });
   }
 
   void check(const ErrorCodes& errors) {
@@ -135,8 +149,9 @@ class OffsetFetch : public std::enable_shared_from_this<OffsetFetch> {
     if (group.error != ErrorCode::none) group.topics.clear();
     if (!asked.topics) {
       for (OffsetFetchResponse::Topic& topic : group.topics)
-        std::erase_if(topic.partitions,
-                      [](const auto& one) { return one.error != ErrorCode::none; });
+        std::erase_if(topic.partitions, [](const auto& one) {
+          return one.error == ErrorCode::topic_authorization_failed;
+        });
       std::erase_if(group.topics, [](const auto& topic) { return topic.partitions.empty(); });
     } else if (group.error != ErrorCode::none && call_.version() < offset_fetch_error_version) {
       group.topics = fetched_topics(wanted_partitions(*asked.topics), {});
