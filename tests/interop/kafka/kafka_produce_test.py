@@ -5,7 +5,7 @@ import time
 
 import pytest
 import timing
-from confluent_kafka import KafkaError, KafkaException, TopicPartition
+from confluent_kafka import TopicPartition
 from kafka_cluster import KafkaCluster
 from kafka_leader_kills import PARTITIONS, check_leader_kills
 from kafka_peer import BYTES, INT16, INT32, INT64, STRING, Api, KafkaPeer, Record, record_batch
@@ -97,8 +97,9 @@ def test_each_partition_of_a_request_has_its_own_result(peer, create_topic, chan
     cases = [(topic, 0, good, 0), (topic, 1, good, 3), (topic, -1, good, 3), ("absent", 0, good, 3),
              (topic, 0, good[:-1] + b"x", 2), (topic, 0, record_batch(keyed * 30), 10),
              (topic, 0, record_batch([Record(b"v", b"k", timestamp=2**50)]), 32),
-             (topic, 0, record_batch(keyed, attributes=16), 53),
-             (topic, 0, record_batch(keyed, attributes=32), 53), (name, 0, good, 43),
+             (topic, 0, record_batch(keyed, attributes=16, producer_id=1, producer_epoch=0,
+                                     base_sequence=0), 53),
+             (topic, 0, record_batch(keyed, attributes=32), 87), (name, 0, good, 43),
              (topic, 0, record_batch([*keyed, b"no key"], attributes=1), 87), (topic, 0, good, 0)]
     client = peer()
     results = [one.partitions[0] for one in client.call(PRODUCE, 8, topics=[
@@ -110,7 +111,7 @@ def test_each_partition_of_a_request_has_its_own_result(peer, create_topic, chan
     assert [fault.index for fault in results[-2].faults] == [1]
     assert write(client, topic, None).error in (2, 87)
     assert write(client, topic, good, acks=2).error == 21
-    assert write(client, topic, good, transaction="t").error == 53
+    assert write(client, topic, record_batch(keyed, attributes=16), transaction="t").error == 87
     assert client.call(PRODUCE, 9, topics=[]).topics == []
     assert write(client, topic, good).offset == 2
 
@@ -164,14 +165,9 @@ def test_the_append_time_replaces_the_producers(peer, consumer, create_topic):
     assert read(consumer, topic, 1)[0].timestamp() == (2, append_time)
 
 
-def test_producers_get_different_ids_and_no_transactions(peer, producer):
+def test_producers_get_different_ids(peer):
     answers = [peer(version % 3 + 1).call(INIT_PRODUCER_ID, version) for version in range(5)]
     assert len({one.id for one in answers if one.id >= 0 and one.epoch == one.error == 0}) == 5
-    assert peer().call(INIT_PRODUCER_ID, 4, transaction="t").error == 53
-    with pytest.raises(KafkaException) as refused:
-        producer({"transactional.id": "t"}).init_transactions(timing.HANG_S)
-    assert refused.value.args[0].code() == KafkaError.CLUSTER_AUTHORIZATION_FAILED
-    assert "transactions are not supported" in refused.value.args[0].str()
 
 
 def test_a_retry_through_another_node_is_recognised_after_the_records_are_gone(peer, admin, topic):
