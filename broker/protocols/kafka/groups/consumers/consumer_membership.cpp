@@ -67,14 +67,17 @@ GroupOutcome ConsumerMembership::heartbeat(const Heartbeat& heartbeat, Change& c
 }
 
 // A request may also be delayed on its way to a node, which then takes its client to be waiting.
-// One that gives up partitions therefore counts only if the client repeats it on that connection.
+// One that could undo a newer one therefore counts only if the client repeats it on that
+// connection.
 std::optional<GroupOutcome> ConsumerMembership::refuse_if_delayed(ConsumerMember& member,
                                                                   const Heartbeat& heartbeat,
                                                                   Change& change) {
   if (member.last_write.writer == change.writer) return std::nullopt;
   if (!change.may_replace(member.last_write)) return GroupOutcome{write_conflict};
-  if (!heartbeat.owned || !partitions_.compare(member.number, *heartbeat.owned).lacks_own)
-    return std::nullopt;
+  const bool may_undo =
+      heartbeat.epoch != member.epoch || heartbeat.resolved ||
+      (heartbeat.owned && partitions_.compare(member.number, *heartbeat.owned).lacks_own);
+  if (!may_undo || member.phase == Phase::away) return std::nullopt;
   member.last_write = change.write();
   return GroupOutcome{ErrorCode::none, Heartbeat::must_be_repeated};
 }
@@ -145,7 +148,7 @@ void ConsumerMembership::update(ConsumerMember& member, const Heartbeat& heartbe
   bool needs_target = heartbeat.resolved && subscribe(member, *heartbeat.resolved, change);
   if (heartbeat.assignor || heartbeat.epoch == Heartbeat::joins)
     needs_target |= std::exchange(member.assignor, heartbeat.assignor) != heartbeat.assignor;
-  if (needs_target) raise_epoch(change.now);
+  if (needs_target) ++epoch_;
   reconcile(member, heartbeat.owned, change);
   update_state(change.now);
 }
@@ -180,8 +183,9 @@ void ConsumerMembership::reconcile(ConsumerMember& member, const std::optional<P
   }
   if (target_epoch_ < member.subscribed_epoch) {
     member.phase = Phase::waiting;
-  } else if (partitions_.revoke(member.number)) {
-    member.phase = reports_release() ? Phase::released : Phase::revoking;
+  } else if (const auto granted_in = partitions_.revoke(member.number)) {
+    const bool has_missed_them = *granted_in > member.reported_epoch;
+    member.phase = has_missed_them || reports_release() ? Phase::released : Phase::revoking;
     member.rebalance_timer = change.next_number();
   } else {
     member.epoch = target_epoch_;
@@ -269,7 +273,7 @@ void ConsumerMembership::remove_members(const std::function<bool(const ConsumerM
   std::erase_if(members_, [&](const auto& one) { return removed.contains(one.second.number); });
   partitions_.release_all(removed);
   erase_unused_subscriptions();
-  raise_epoch(change.now);
+  ++epoch_;
   if (members_.empty()) {
     partitions_ = PartitionOwners();
     target_epoch_ = epoch_;
@@ -284,12 +288,6 @@ void ConsumerMembership::erase_unused_subscriptions() {
   std::erase_if(subscriptions_, [&](const auto& one) { return !used.contains(one.first); });
 }
 
-// Changes that share a target count as one rebalance.
-void ConsumerMembership::raise_epoch(Stamp now) {
-  run_ = rebalances(now);
-  if (epoch_++ == target_epoch_) ++run_.count;
-}
-
 void ConsumerMembership::update_state(Stamp now) {
   const auto is_reconciled = [this](const auto& one) {
     return one.second.phase == Phase::away ||
@@ -299,7 +297,11 @@ void ConsumerMembership::update_state(Stamp now) {
                            : target_epoch_ < epoch_                       ? GroupState::assigning
                            : std::ranges::all_of(members_, is_reconciled) ? GroupState::stable
                                                                           : GroupState::reconciling;
-  if (std::exchange(state_, state) != state) state_since_ = now;
+  if (state == state_) return;
+  run_ = rebalances(now);
+  if (state == GroupState::assigning) ++run_.count;
+  state_ = state;
+  state_since_ = now;
 }
 
 ErrorCode ConsumerMembership::check_name(const MemberName& name) const {

@@ -113,7 +113,6 @@ class ConsumerMembership {
   void release_all(ConsumerMember& member);
   void remove_members(const std::function<bool(const ConsumerMember&)>& matches, Change& change);
   void erase_unused_subscriptions();
-  void raise_epoch(Stamp now);
   void update_state(Stamp now);
 
   std::uint64_t number_ = 0;

@@ -31,12 +31,15 @@ void PartitionOwners::set_targets(const TargetAssignment& targets,
   }
 }
 
-bool PartitionOwners::revoke(std::uint64_t member) {
-  bool has_revoked = false;
+std::optional<std::int32_t> PartitionOwners::revoke(std::uint64_t member) {
+  std::optional<std::int32_t> lowest;
   for (auto& [topic, partitions] : topics_)
     for (Partition& one : partitions)
-      if (one.owner == member && one.target != member) has_revoked = one.is_revoked = true;
-  return has_revoked;
+      if (one.owner == member && one.target != member) {
+        one.is_revoked = true;
+        lowest = std::min(lowest.value_or(one.since_epoch), one.since_epoch);
+      }
+  return lowest;
 }
 
 void PartitionOwners::release_revoked(std::uint64_t member) {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -46,8 +47,8 @@ class PartitionOwners {
   void add(const std::vector<SubscribedTopic>& topics);
   // Also removes the topics that have no owner and are not subscribed to.
   void set_targets(const TargetAssignment& targets, const std::set<catalog::TopicId>& subscribed);
-  // Revokes the member's partitions that have another target. Returns false if there are none.
-  bool revoke(std::uint64_t member);
+  // Revokes the member's partitions that have another target. Returns their lowest `since_epoch`.
+  std::optional<std::int32_t> revoke(std::uint64_t member);
   void release_revoked(std::uint64_t member);
   void release_all(const std::set<std::uint64_t>& members);
   // Gives it those of its target that are free. Returns true if it then has its whole target.
