@@ -40,6 +40,7 @@ const groupColumns: Column<Group>[] = [
   vhostColumn,
   { label: "State", field: "state", render: ({ state }) => <GroupState state={state} /> },
   optional({ label: "Type", field: "protocol_type" }),
+  optional({ label: "Protocol", field: "type" }),
   clipped({
     label: "Topics",
     field: "topics",

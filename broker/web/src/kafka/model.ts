@@ -25,6 +25,7 @@ export interface Topic extends InVhost {
 
 export interface Group extends InVhost {
   state: string;
+  type: "classic" | "consumer";
   protocol_type: string;
   assignor: string;
   generation: number;
