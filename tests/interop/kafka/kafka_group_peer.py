@@ -1,10 +1,25 @@
-"""All versions of the requests for groups, and a member that sends them one by one."""
+"""All versions of the requests for groups, members that send them, and shared checks."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kafka_client import consumer_bytes
-from kafka_peer import BOOL, BYTES, INT8, INT16, INT32, INT64, STRING, Api, KafkaPeer, Struct
+from kafka_cluster import KafkaCluster
+from kafka_peer import (
+    BOOL,
+    BYTES,
+    INT8,
+    INT16,
+    INT32,
+    INT64,
+    STRING,
+    UUID,
+    Api,
+    KafkaPeer,
+    Single,
+    Struct,
+)
+from warren_cluster import wait_until
 
 ERROR, GROUP, MEMBER = ("error", INT16), ("group", STRING), ("member", STRING)
 GENERATION = ("generation", INT32, "0+", -1)
@@ -62,8 +77,24 @@ DESCRIBE = Api(15, 5, [("groups", [STRING]), ("operations", BOOL, "3+")], [throt
 LIST = Api(16, 3, [("states", [STRING], "4+"), ("types", [STRING], "5+")], [throttle(1), ERROR, (
     "groups", [GROUP, ("type", STRING), ("state", STRING, "4+"), ("kind", STRING, "5+")])])
 DELETE = Api(42, 2, [("groups", [STRING])], [throttle(0), ("groups", [GROUP, ERROR])])
+OWNED = [("id", UUID), ("partitions", [INT32])]
+CONSUMER_HEARTBEAT = Api(68, 0, [
+    GROUP, MEMBER, GENERATION, optional("instance", 0), optional("rack", 0),
+    ("rebalance_ms", INT32, "0+", -1), ("topics", [STRING], "0+", None), optional("pattern", 1),
+    optional("assignor", 0), ("owned", OWNED, "0+", None)], [
+    throttle(0), ERROR, ("message", STRING), MEMBER, GENERATION, ("interval_ms", INT32),
+    ("assignment", Single([("topics", OWNED)], nullable=True))])
+NAMED = Single([("topics", [("id", UUID), *WANTED])])
+CONSUMER_DESCRIBE = Api(69, 0, [("groups", [STRING]), ("operations", BOOL)], [throttle(0), (
+    "groups", [
+        ERROR, ("message", STRING), GROUP, ("state", STRING), ("epoch", INT32),
+        ("target_epoch", INT32), ("assignor", STRING),
+        ("members", [MEMBER, ("instance", STRING), ("rack", STRING), ("epoch", INT32),
+                     ("client", STRING), ("host", STRING), ("topics", [STRING]),
+                     ("pattern", STRING), ("assignment", NAMED), ("target", NAMED),
+                     ("type", INT8, "1+")]), ("operations", INT32)])])
 
-NOT_AVAILABLE, ILLEGAL_GENERATION, UNKNOWN_MEMBER, REBALANCING = 15, 22, 25, 27
+LOADING, NOT_AVAILABLE, ILLEGAL_GENERATION, UNKNOWN_MEMBER, REBALANCING = 14, 15, 22, 25, 27
 TOPIC_DENIED, GROUP_DENIED, ID_REQUIRED, FENCED = 29, 30, 79, 82
 
 
@@ -150,3 +181,74 @@ class Member:
     def coordinator(self) -> Struct:
         response = self.peer.call(FIND, min(self.version, 4), key=self.group, keys=[self.group])
         return response.found[0] if "found" in response else response
+
+
+class ConsumerMember(Member):
+    """A member of KIP-848. Its generation is its epoch, and it releases partitions at once."""
+
+    def __init__(self, peer: KafkaPeer, group: str, topic: str, member_id: str,
+                 instance: str | None = None) -> None:
+        super().__init__(peer, group, topic, instance=instance)
+        self.id, self.generation = member_id, 0
+        self.owned: list[Struct] = []
+
+    def beat(self, version: int = 1, **fields: Any) -> Struct:
+        """Repeats the request after retriable errors."""
+        values = {**self.identity(), "owned": self.owned}
+        if self.generation == 0:
+            values |= {"rebalance_ms": 300_000, "topics": [self.topic]}
+
+        def attempt() -> Any:
+            answer = self.peer.call(CONSUMER_HEARTBEAT, version, **values | fields)
+            return answer.error not in (LOADING, NOT_AVAILABLE) and answer
+
+        response: Struct = wait_until(attempt, what="a coordinator")
+        if response.error == 0:
+            self.id, self.generation = response.member, response.generation
+            if response.assignment is not None:
+                self.owned = response.assignment.topics
+        return response
+
+    def poll(self) -> int:
+        """Returns the number of its partitions."""
+        assert self.beat().error == 0
+        return sum(len(topic.partitions) for topic in self.owned)
+
+    def details(self, version: int = 1) -> Struct:
+        group: Struct = self.peer.call(CONSUMER_DESCRIBE, version, groups=[self.group]).groups[0]
+        return group
+
+
+class Listener:
+    """A consumer of librdkafka that records its rebalances."""
+
+    def __init__(self, consumer: Any, topic: str) -> None:
+        self.consumer = consumer
+        self.events: list[tuple[str, int]] = []
+        self.values: list[bytes] = []
+        consumer.subscribe([topic], **{
+            event: lambda _, partitions, event=event: self.events.append((event, len(partitions)))
+            for event in ("on_assign", "on_revoke", "on_lost")})
+
+    def poll(self) -> int:
+        for record in self.consumer.consume(100, 0.02):
+            if not record.error():
+                self.values.append(record.value())
+        return len(self.consumer.assignment())
+
+
+def await_shares(listeners: Sequence[Listener | ConsumerMember], shares: list[int]) -> None:
+    wait_until(lambda: [one.poll() for one in listeners] == shares, interval=0, what=str(shares))
+
+
+def node_of(cluster: KafkaCluster, member: Member) -> int:
+    found = member.coordinator()
+    assert found.error == 0
+    return next(node for node in range(1, cluster.nodes + 1)
+                if cluster.kafka_address(node) == (found.host, found.port))
+
+
+def listed(peers: Sequence[KafkaPeer], name: str, version: int = 5, **filters: Any) -> list[Struct]:
+    responses = [peer.call(LIST, version, **filters) for peer in peers]
+    assert [response.error for response in responses] == [0] * len(peers)
+    return [group for response in responses for group in response.groups if group.group == name]

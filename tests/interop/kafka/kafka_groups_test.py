@@ -18,29 +18,20 @@ from kafka_group_peer import (
     ILLEGAL_GENERATION,
     JOIN,
     LEAVE,
-    LIST,
     NOT_AVAILABLE,
     REBALANCING,
     TOPIC_DENIED,
     UNKNOWN_MEMBER,
+    Listener,
     Member,
+    await_shares,
+    listed,
+    node_of,
 )
 from kafka_peer import Closed
 from warren_cluster import wait_until
 
 NODES = (1, 2, 3)
-
-
-def node_of(cluster, member):
-    found = member.coordinator()
-    assert found.error == 0
-    return next(node for node in NODES if cluster.kafka_address(node) == (found.host, found.port))
-
-
-def listed(peers, name, version=5, **filters):
-    responses = [peer.call(LIST, version, **filters) for peer in peers]
-    assert [response.error for response in responses] == [0] * len(peers)
-    return [group for response in responses for group in response.groups if group.group == name]
 
 
 def delete_offsets(member, *names):
@@ -216,26 +207,6 @@ def test_a_frozen_coordinator_causes_no_rebalance_and_undoes_no_commit(cluster, 
             assert old.receive().topics[0].partitions[0].error == NOT_AVAILABLE
     cluster.wait_for_leaders(frozen)
     assert (once_available(member.heartbeat), member.committed().offset) == (0, 4)
-
-
-class Listener:
-    """A consumer of librdkafka that records its rebalances."""
-
-    def __init__(self, consumer, topic):
-        self.consumer, self.events, self.values = consumer, [], []
-        consumer.subscribe([topic], **{
-            event: lambda _, partitions, event=event: self.events.append((event, len(partitions)))
-            for event in ("on_assign", "on_revoke", "on_lost")})
-
-    def poll(self):
-        for record in self.consumer.consume(100, 0.02):
-            if not record.error():
-                self.values.append(record.value())
-        return len(self.consumer.assignment())
-
-
-def await_shares(listeners, shares):
-    wait_until(lambda: [one.poll() for one in listeners] == shares, interval=0, what=str(shares))
 
 
 @pytest.mark.parametrize(("strategy", "revoked"), [("range", 4), ("cooperative-sticky", 2)])

@@ -4,6 +4,7 @@
 
 #include <gmock/gmock.h>
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -176,7 +177,35 @@ class GroupRig : public catalog::CatalogTest {
     return ids;
   }
 
+  using Parts = std::map<std::string, std::string>;
+
+  static Parts snapshot_of(const GroupTable& groups) {
+    std::vector<StatePart> parts;
+    groups.snapshot(parts);
+    Parts all;
+    for (const StatePart& part : parts)
+      all[part.key] = part.octets.value();
+    return all;
+  }
+  // Checks that the changes lead to the whole state, and returns their number.
+  std::size_t save(bool everything = false) {
+    std::vector<StatePart> parts;
+    table.take_changes(everything, parts);
+    for (const StatePart& part : parts)
+      if (part.octets)
+        disk[part.key] = *part.octets;
+      else
+        disk.erase(part.key);
+    GroupTable restored;
+    for (const auto& [name, bytes] : disk)
+      EXPECT_TRUE(restored.restore(name, bytes));
+    EXPECT_TRUE(snapshot_of(restored) == snapshot_of(table));
+    EXPECT_EQ(restored.memory_bytes(), table.memory_bytes());
+    return parts.size();
+  }
+
   GroupTable table;
+  Parts disk;
   std::unique_ptr<GroupWatch> watch;
   GroupWorkDue reported;
   bool applies_reports = true;

@@ -11,37 +11,7 @@ namespace {
 using namespace std::chrono_literals;
 using enum ErrorCode;
 
-class KafkaOffsets : public GroupRig {
- protected:
-  using Parts = std::map<std::string, std::string>;
-
-  static Parts snapshot_of(const GroupTable& groups) {
-    std::vector<StatePart> parts;
-    groups.snapshot(parts);
-    Parts all;
-    for (const StatePart& part : parts)
-      all[part.key] = part.octets.value();
-    return all;
-  }
-  // Checks that the changes lead to the whole state, and returns their number.
-  std::size_t save(bool everything = false) {
-    std::vector<StatePart> parts;
-    table.take_changes(everything, parts);
-    for (const StatePart& part : parts)
-      if (part.octets)
-        disk[part.key] = *part.octets;
-      else
-        disk.erase(part.key);
-    GroupTable restored;
-    for (const auto& [name, bytes] : disk)
-      EXPECT_TRUE(restored.restore(name, bytes));
-    EXPECT_TRUE(snapshot_of(restored) == snapshot_of(table));
-    EXPECT_EQ(restored.memory_bytes(), table.memory_bytes());
-    return parts.size();
-  }
-
-  Parts disk;
-};
+using KafkaOffsets = GroupRig;
 
 TEST_F(KafkaOffsets, ASimpleConsumerCommitsOnlyWhileTheGroupIsEmpty) {
   EXPECT_EQ(commit("a", 1, 5), group_id_not_found);
