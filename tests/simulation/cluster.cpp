@@ -4,6 +4,7 @@
 
 #include "broker/catalog/level_table.h"
 #include "broker/protocols/kafka/coordinator/group_worker.h"
+#include "broker/protocols/kafka/coordinator/transaction_worker.h"
 #include "broker/protocols/mqtt/session/mqtt_worker.h"
 #include "broker/queue_group/parts/deduplication_part.h"
 
@@ -42,8 +43,10 @@ void Cluster::configure() {
   config.member.found.queue_groups = groups;
   config.member.found.replicas = 3;
   config.lanes.dead_silent = Milliseconds(world.draw(4'000, 12'000));
-  config.parts = {
-      mqtt::part_definition(), kafka::part_definition(), {queue_group::DeduplicationPart::type()}};
+  config.parts = {mqtt::part_definition(),
+                  kafka::part_definition(),
+                  kafka::transaction_part_definition(),
+                  {queue_group::DeduplicationPart::type()}};
   config.cleaner = {.times = {.interval = Milliseconds(100), .min_age = Milliseconds(0)},
                     .limits = {.map_bytes = 300,
                                .command_rows = 5,

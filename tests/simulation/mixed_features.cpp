@@ -35,6 +35,8 @@ constexpr Feature feature_table[] = {
     {"drill", &Plan::draws_drill, "drill"},
     {"stalled_disk", &Plan::stalls_disk, "bound beside a stalled disk"},
     {"failing_replicas", &Plan::fails_replicas, "replica fails"},
+    {"kafka_transactions", &Plan::kafka_transactions, "Kafka transaction committed"},
+    {"consumer_groups", &Plan::consumer_groups, "partition handed over"},
 };
 
 }  // namespace

@@ -37,6 +37,7 @@ enum class Scenario : std::uint8_t {
   crash_after_rollback,
   contested_name,
   forgotten_leader,
+  consumer_failover,
 };
 
 // See FailoverDrills.
@@ -66,11 +67,13 @@ struct Plan {
   bool only_gets = false;
   bool pushes_streams = false;  // they have a compaction key, so their readers do not pull
   bool retained_messages = false;
-  bool edits_messages = false;  // see QueueEditor
-  bool moves_queues = false;    // see MovingQueues. REQUIRES: two groups
-  bool uses_logs = false;       // see LogClients
-  bool compacts_topic = false;  // see CompactedTopic
-  bool uses_groups = false;     // see GroupClients
+  bool edits_messages = false;      // see QueueEditor
+  bool moves_queues = false;        // see MovingQueues. REQUIRES: two groups
+  bool uses_logs = false;           // see LogClients
+  bool compacts_topic = false;      // see CompactedTopic
+  bool uses_groups = false;         // see GroupClients
+  bool kafka_transactions = false;  // see TransactionClients
+  bool consumer_groups = false;     // see ConsumerClients
   bool atomic_clients = false;
   bool mqtt_devices = false;
   bool mqtt_subscribers = false;

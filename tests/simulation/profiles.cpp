@@ -416,6 +416,48 @@ Profiles group_profiles() {
             "commit overtaken while its node was cut off"}}};
 }
 
+Profiles kafka_transaction_profiles() {
+  using enum Fault;
+  Plan quiet = quiet_plan(Scenario::none);
+  quiet.groups = 3;
+  quiet.kafka_transactions = true;
+  Plan stormy = quiet;
+  quiet.warm_up = 10s;
+  stormy.storm = 8s;
+  stormy.faults = {isolate, isolate, crash, crash_all, hand_over, reset_streams, declare_dead};
+  return {{"kafka_transactions",
+           quiet,
+           {"Kafka transaction committed", "aborted records skipped",
+            "read held back by an open transaction", "fetch meets a pending offset",
+            "transactional record replaced", "transactional batch repeated",
+            "late transactional batch refused", "late EndTxn has an old epoch",
+            "late EndTxn meets an unseen transaction", "zombie producer fenced",
+            "producer fenced after its timeout", "operator aborts a Kafka transaction"}},
+          {"kafka_transactions_in_a_storm",
+           stormy,
+           {"leader elected while a Kafka transaction is open",
+            "leader elected while markers are missing"}}};
+}
+
+Profiles consumer_group_profiles() {
+  using enum Fault;
+  Plan failover = quiet_plan(Scenario::consumer_failover);
+  failover.groups = 1;
+  failover.consumer_groups = true;
+  Plan stormy = failover;
+  stormy.scenario = Scenario::none;
+  stormy.storm = 8s;
+  stormy.faults = {isolate, crash, hand_over, reset_streams};
+  return {
+      {"consumer_groups",
+       stormy,
+       {"partition handed over", "consumer timed out", "response with a new epoch lost",
+        "late heartbeat refused"}},
+      {"consumer_failover",
+       failover,
+       {"static consumer restarted without a rebalance", "stable consumers lose their leader"}}};
+}
+
 Profiles drill_profiles() {
   const auto drill = [](std::string_view name, Drill which, std::string_view rare_case) {
     Plan plan = quiet_plan(Scenario::none);
@@ -452,7 +494,7 @@ const std::vector<Profile>& profiles() {
          {fault_profiles(), queue_profiles(), consumer_profiles(), order_profiles(),
           transaction_profiles(), mqtt_profiles(), disk_profiles(), membership_profiles(),
           move_profiles(), log_profiles(), compaction_profiles(), group_profiles(),
-          drill_profiles()})
+          kafka_transaction_profiles(), consumer_group_profiles(), drill_profiles()})
       joined.insert(joined.end(), part.begin(), part.end());
     return joined;
   }();

@@ -16,10 +16,12 @@
 #include "tests/simulation/cluster.h"
 #include "tests/simulation/disk_faults.h"
 #include "tests/simulation/failing_replicas.h"
+#include "tests/simulation/groups/consumer_clients.h"
 #include "tests/simulation/groups/group_clients.h"
 #include "tests/simulation/hanging_reads.h"
 #include "tests/simulation/log/compaction/compacted_topic.h"
 #include "tests/simulation/log/log_clients.h"
+#include "tests/simulation/log/transactions/transaction_clients.h"
 #include "tests/simulation/moves/moving_queues.h"
 #include "tests/simulation/second_vote_request.h"
 #include "tests/support/mqtt_state.h"
@@ -55,6 +57,8 @@ class Run {
     if (plan_.uses_logs) log_clients_.start();
     if (plan_.compacts_topic) compacted_topic_.start();
     if (plan_.uses_groups) group_clients_.start();
+    if (plan_.kafka_transactions) transaction_clients_.start();
+    if (plan_.consumer_groups) consumer_clients_.start();
     if (plan_.atomic_clients) atomic_clients_.start();
     if (plan_.mqtt_devices) mqtt_clients_.start_devices();
     if (plan_.mqtt_subscribers) mqtt_clients_.start_subscribers();
@@ -180,6 +184,9 @@ class Run {
         break;
       case Scenario::forgotten_leader:
         operator_.elect_removed_node();
+        break;
+      case Scenario::consumer_failover:
+        consumer_clients_.play_failover();
         break;
     }
     heal();
@@ -452,11 +459,13 @@ class Run {
     wind_down();
     workload_.drain();
     moving_queues_.finish();
+    transaction_clients_.finish();
     log_clients_.finish();
     compacted_topic_.finish();
     group_clients_.finish();
     atomic_clients_.finish();
     mqtt_clients_.finish();
+    consumer_clients_.finish();
     const BootTime began = world_.now();
     BootTime moved = began;
     std::string before;
@@ -543,6 +552,8 @@ class Run {
   LogClients log_clients_{cluster_};
   CompactedTopic compacted_topic_{cluster_};
   GroupClients group_clients_{cluster_};
+  TransactionClients transaction_clients_{cluster_};
+  ConsumerClients consumer_clients_{cluster_};
   AtomicClients atomic_clients_{cluster_};
   MqttClients mqtt_clients_{cluster_};
   FailoverDrills drills_{cluster_};

@@ -1,13 +1,8 @@
 #include "tests/simulation/groups/group_clients.h"
 
-#include <fmt/format.h>
-
-#include <map>
 #include <utility>
-#include <vector>
 
-#include "broker/protocols/kafka/groups/group_part.h"
-#include "broker/protocols/kafka/groups/group_part_id.h"
+#include "tests/simulation/groups/kafka_replicas.h"
 
 namespace warren::simulation {
 
@@ -15,23 +10,6 @@ namespace {
 
 constexpr const char* members_group = "members";
 constexpr const char* simple_group = "simple";
-
-const kafka::GroupTable& group_table_of(const queue_group::QueueState& state) {
-  return static_cast<const kafka::GroupPart&>(
-             *state.replicated_parts().find(kafka::group_part_id)->part)
-      .table();
-}
-
-// Calls `visit` with the state of each replica that hosts the group, and with the group or null.
-void visit_group_replicas(Cluster& cluster, std::string_view name, auto visit) {
-  for (const NodeId node : cluster.serving()) {
-    Process& process = *cluster.process(node);
-    if (process.catalog().group(GroupId(1)) == nullptr) continue;
-    const kafka::GroupKey key = kafka::group_key(process.catalog(), "/", name);
-    if (const auto* state = process.state(kafka::host_of(process.catalog(), key)))
-      visit(*state, group_table_of(*state).find(key));
-  }
-}
 
 }  // namespace
 
@@ -69,10 +47,9 @@ void GroupClients::step() {
   world_.after_us(world_.draw(2'000, 20'000), [this] { step(); });
   check_replicas(members_group, members_checker_);
   check_replicas(simple_group, simple_checker_);
-  const std::vector<NodeId> nodes = cluster_.serving();
-  if (nodes.empty()) return;
-  Process& process = *cluster_.process(nodes[world_.draw(0, nodes.size() - 1)]);
-  if (knows_topics(process)) clients_[world_.draw(0, members)].step(process);
+  Process* process = any_serving_process(cluster_);
+  if (process != nullptr && knows_topics(*process))
+    clients_[world_.draw(0, members)].step(*process);
 }
 
 void GroupClients::check_replicas(const std::string& name, GroupChecker& checker) {
@@ -115,22 +92,7 @@ void GroupClients::finish() {
     world_.run_until(world_.now() + period);
     if (world_.now() > deadline + limit) world_.violation("silent members stay in their group");
   }
-  compare_replicas();
-}
-
-void GroupClients::compare_replicas() {
-  for (const char* name : {members_group, simple_group}) {
-    std::map<EntryIndex, std::string> seen;
-    visit_group_replicas(cluster_, name, [&](const auto& state, const kafka::Group*) {
-      std::vector<StatePart> parts;
-      group_table_of(state).snapshot(parts);
-      std::string bytes = std::to_string(group_table_of(state).memory_bytes());
-      for (const StatePart& part : parts)
-        bytes += part.key + part.octets.value_or("-");
-      if (seen.try_emplace(state.applied(), bytes).first->second != bytes)
-        world_.violation(fmt::format("replicas of Kafka's groups differ at {}", state.applied()));
-    });
-  }
+  compare_kafka_replicas(cluster_);
 }
 
 }  // namespace warren::simulation

@@ -27,7 +27,6 @@ class GroupClients {
   void check_replicas(const std::string& name, GroupChecker& checker);
   bool is_stable() const;
   bool is_empty();
-  void compare_replicas();
 
   Cluster& cluster_;
   World& world_;
