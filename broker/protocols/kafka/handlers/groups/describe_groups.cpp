@@ -43,7 +43,8 @@ void fill_description(GroupDescription group, DescribeGroupsResponse::Group& des
                                  Bytes(std::move(member.assignment))});
 }
 
-void answer_descriptions(const Call<DescribeGroupsRequest>& call, const InspectedGroups& groups) {
+void answer_inspected_groups(const Call<DescribeGroupsRequest>& call,
+                             const InspectedGroups& groups) {
   DescribeGroupsResponse response;
   for (std::size_t i = 0; i < groups->size(); ++i) {
     auto& [error, found, operations] = (*groups)[i];
@@ -96,8 +97,8 @@ ConsumerGroupDescribeResponse::Group consumer_description(InspectedGroup inspect
 }
 
 // As in Kafka, the user must be allowed to see all topics of a group.
-void answer_descriptions(const Call<ConsumerGroupDescribeRequest>& call,
-                         const InspectedGroups& groups) {
+void answer_inspected_groups(const Call<ConsumerGroupDescribeRequest>& call,
+                             const InspectedGroups& groups) {
   std::vector<Permission> permissions;
   std::vector<std::size_t> positions;  // of each permission's group
   for (std::size_t i = 0; i < groups->size(); ++i)
@@ -146,7 +147,7 @@ void describe_permitted_groups(const Call<Request>& call, const ErrorCodes& refu
                            (read_errors[i] == ErrorCode::none ? group_read_operation : 0) |
                            (deletion_errors[i] == ErrorCode::none ? group_delete_operation : 0);
     }
-    answer_descriptions(call, groups);
+    answer_inspected_groups(call, groups);
   };
   run_group_steps(refusals, call.guard(describe), call.guard(finish));
 }
