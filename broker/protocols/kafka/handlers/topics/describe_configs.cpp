@@ -134,7 +134,7 @@ DescribedConfigs broker_configs(const Call<DescribeConfigsRequest>& call, std::s
   return configs;
 }
 
-void answer_descriptions(const Call<DescribeConfigsRequest>& call, const Verdicts& verdicts) {
+void answer_described_configs(const Call<DescribeConfigsRequest>& call, const Verdicts& verdicts) {
   const catalog::TopicDefaults defaults = topic_defaults(call.context());
   DescribeConfigsResponse response;
   for (std::size_t i = 0; i < verdicts.size(); ++i) {
@@ -181,7 +181,7 @@ void handle(const Call<DescribeConfigsRequest>& call) {
     else
       access.add_unknown(resource.name);
   }
-  access.check(context, call.guard(std::bind_front(answer_descriptions, call)));
+  access.check(context, call.guard(std::bind_front(answer_described_configs, call)));
 }
 
 }  // namespace warren::kafka
