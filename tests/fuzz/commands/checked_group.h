@@ -17,6 +17,13 @@
 #include "tests/fuzz/commands/choices.h"
 #include "tests/unit/broker/queue_group/snapshotted_group.h"
 
+// The generators are also compiled with the last release.
+#if __has_include("broker/catalog/topics/transaction_level.h")
+#define WARREN_HAS_KAFKA_TRANSACTIONS
+#include "broker/protocols/kafka/transactions/transaction_part.h"
+#include "broker/queue_group/parts/stream_transaction_part.h"
+#endif
+
 namespace warren::fuzz {
 
 using Commands = std::vector<queue::ClientCommand>;
@@ -24,11 +31,7 @@ using Commands = std::vector<queue::ClientCommand>;
 class CheckedGroup {
  public:
   CheckedGroup(Choices& choices, Stamp start)
-      : choices_(choices),
-        replicas_(
-            segment_span, 1,
-            {mqtt::MqttPart::type(), kafka::GroupPart::type(), queue_group::LogConsumerPart::type(),
-             queue_group::DeduplicationPart::type(), queue_group::StreamBoundsPart::type()}) {
+      : choices_(choices), replicas_(segment_span, 1, part_types()) {
     elect();
     apply({.stamp = start});
   }
@@ -86,6 +89,12 @@ class CheckedGroup {
       CHECK(other == part, "{:?} instead of {:?}", other, part);
       choices_.record(part);
     }
+#ifdef WARREN_HAS_KAFKA_TRANSACTIONS
+    // Their limits depend on these sums.
+    for (const queue::PartId id : {queue::topic_group_part_id, kafka::transaction_part_id})
+      CHECK(replicas_.state->replicated_parts().find(id)->part->memory_bytes() ==
+            state().replicated_parts().find(id)->part->memory_bytes());
+#endif
   }
 
  private:
@@ -95,6 +104,17 @@ class CheckedGroup {
     SessionId session;
     BatchNumber batch{};
   };
+
+  static queue_group::PartTypes part_types() {
+    queue_group::PartTypes types{
+        mqtt::MqttPart::type(), kafka::GroupPart::type(), queue_group::LogConsumerPart::type(),
+        queue_group::DeduplicationPart::type(), queue_group::StreamBoundsPart::type()};
+#ifdef WARREN_HAS_KAFKA_TRANSACTIONS
+    types.push_back(queue_group::StreamTransactionPart::type());
+    types.push_back(kafka::TransactionPart::type());
+#endif
+    return types;
+  }
 
   Choices& choices_;
   queue_group::SnapshottedGroup replicas_;

@@ -85,6 +85,9 @@ class MessageBatch {
     log::CleanCommand command{queue_.id, group_.machine().term()};
     const std::uint32_t distance = 1 + draw_.below(4);
     queue::for_each_row(queue_, Ordinal(), [&](const log::Row& row) {
+#ifdef WARREN_HAS_KAFKA_TRANSACTIONS
+      if (row.offset >= queue_.transactions->first_unstable().value_or(row.end())) return false;
+#endif
       if (!draw_.one_in(distance)) return true;
       const bool is_replaced = row.stored_records() > 1 && draw_.one_in(2);
       if (is_replaced) add_replacement(row);

@@ -10,6 +10,10 @@
 #include "tests/fuzz/commands/part_commands.h"
 #include "tests/fuzz/commands/queue_move.h"
 
+#ifdef WARREN_HAS_KAFKA_TRANSACTIONS
+#include "tests/fuzz/commands/kafka_consumers.h"
+#endif
+
 namespace warren::fuzz {
 namespace {
 
@@ -21,11 +25,13 @@ class QueueCommands {
 
   void run() {
     draw_.next_step();
-    for (const int first_level = draw_.one_of({4, 4, 3, 2}); level_ < first_level;)
+    const std::uint32_t first_byte = draw_.below(256);
+    const bool has_kafka_steps = first_byte / 32 == 4 && !Choices::is_compared_with_release();
+    while (level_ < (has_kafka_steps ? 4 : std::array{4, 4, 3, 2}[first_byte % 4]))
       raise_level();
     choose_queue();
     while (draw_.next_step())
-      step();
+      has_kafka_steps ? step_with_kafka() : step();
     for (CheckedGroup& group : groups_) {
       group.snapshot();
       group.restart();
@@ -68,6 +74,34 @@ class QueueCommands {
       (this->*action)();
     else if (draw_.one_in(4))
       raise_level();
+  }
+
+  // Adds Kafka's transactions and KIP-848, which need feature level 5.
+  void step_with_kafka() {
+#ifdef WARREN_HAS_KAFKA_TRANSACTIONS
+    const std::uint32_t choice = draw_.below(10);
+    if (choice < 5) {
+      step();
+    } else {
+      if (choice > 7 && !record().uses_log() && !draw_.one_in(4)) {
+        kind_ = draw_.one_of({QueueKind::topic, QueueKind::cleaned_topic});
+        if (!queues_.contains(kind_)) create();
+      }
+      ConsumerCommands consumers(draw_, group(), id());
+      for (int left = draw_.one_of({1, 2, 6, 12}); left > 0; --left)
+        if (choice == 5)
+          consumers.change_members();
+        else if (choice == 6)
+          consumers.change_pending_offsets();
+        else if (choice == 7)
+          send_coordinator_command(draw_, group(), id());
+        else if (record().uses_log() && draw_.one_in(16))
+          transactions_[id()].restore(draw_, group(), record());
+        else if (record().stream && !record().sealed)
+          transactions_[id()].send(draw_, group(), record());
+    }
+    if (transactions_.contains(id())) transactions_.at(id()).check(record());
+#endif
   }
 
   void raise_level() {
@@ -262,6 +296,9 @@ class QueueCommands {
   CatalogIndex catalog_index_;
   std::map<QueueKind, Placement> queues_;
   QueueKind kind_{};
+#ifdef WARREN_HAS_KAFKA_TRANSACTIONS
+  std::map<QueueId, StreamTransactions> transactions_;
+#endif
 };
 
 }  // namespace
