@@ -38,6 +38,7 @@
 #include "broker/protocols/kafka/codec/messages/group_members.h"
 #include "broker/protocols/kafka/codec/messages/group_offsets.h"
 #include "broker/protocols/kafka/codec/messages/group_tools.h"
+#include "broker/protocols/kafka/codec/messages/share_groups.h"
 
 namespace warren::kafka {
 
@@ -79,7 +80,8 @@ void for_each_request(auto visit) {
   visit_requests<FindCoordinatorRequest, JoinGroupRequest, SyncGroupRequest, HeartbeatRequest,
                  LeaveGroupRequest, OffsetCommitRequest, OffsetFetchRequest, OffsetDeleteRequest,
                  DescribeGroupsRequest, ListGroupsRequest, DeleteGroupsRequest>(visit);
-  visit_requests<ConsumerGroupHeartbeatRequest, ConsumerGroupDescribeRequest>(visit);
+  visit_requests<ConsumerGroupHeartbeatRequest, ConsumerGroupDescribeRequest,
+                 ShareGroupHeartbeatRequest>(visit);
 
   // Users.
   visit_requests<DescribeUserScramCredentialsRequest>(visit);

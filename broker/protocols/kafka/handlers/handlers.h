@@ -62,6 +62,7 @@ void handle(const Call<struct ListGroupsRequest>& call);
 void handle(const Call<struct DeleteGroupsRequest>& call);
 void handle(const Call<struct ConsumerGroupHeartbeatRequest>& call);
 void handle(const Call<struct ConsumerGroupDescribeRequest>& call);
+void handle(const Call<struct ShareGroupHeartbeatRequest>& call);
 
 // Users.
 void handle(const Call<struct DescribeUserScramCredentialsRequest>& call);
