@@ -1,5 +1,7 @@
-"""Every version that Kafka 3.9 accepts, encoded from the definitions in its client library."""
+"""Every version that Kafka 3.9 accepts from clients, and the later ones that are served, encoded
+from the definitions in Java's client library."""
 
+import functools
 import json
 import pathlib
 import re
@@ -7,10 +9,11 @@ import zipfile
 
 import packages
 import pytest
-from apache_kafka import class_path
+from apache_kafka import VERSION, class_path
 from kafka_client import KafkaClient
-from kafka_peer import API_VERSIONS, Api, Record, parse_records, record_batch
+from kafka_peer import API_VERSIONS, Api, Record, Single, parse_records, record_batch
 from kafka_topic_requests import describe
+from kafka_transactions import TransactionalProducer
 from warren_cluster import wait_until
 
 TYPES = {"int8": "b", "int16": "h", "int32": "i", "int64": "q", "bool": "?", "uuid": "16s",
@@ -20,21 +23,27 @@ FIRST = {"Produce": 3, "Fetch": 4}
 # The errors for the values of `fill`. The others answer without one.
 ERRORS = {"CreateTopics": 36, "CreatePartitions": 37, "DeleteTopics": 3, "DeleteGroups": 69,
           "JoinGroup": 26, "SyncGroup": 25, "Heartbeat": 25, "LeaveGroup": 25, "ElectLeaders": 84,
-          "DescribeAcls": 54, "CreateAcls": 54, "DeleteAcls": 54, "AlterPartitionReassignments": 39}
+          "DescribeAcls": 54, "CreateAcls": 54, "DeleteAcls": 54, "AlterPartitionReassignments": 39,
+          "ConsumerGroupDescribe": 69, "ShareGroupHeartbeat": 35}
+# Only Kafka's brokers send later versions.
+LAST = {"AddPartitionsToTxn": 3}
+# These need an open transaction.
+TRANSACTIONAL = ("AddPartitionsToTxn", "AddOffsetsToTxn", "TxnOffsetCommit", "EndTxn",
+                 "DescribeTransactions", "WriteTxnMarkers")
 
 
-def converted(fields):
-    """A cursor, which is the only struct outside an array, is always null."""
+def converted(fields, message):
+    common = {one["name"]: one["fields"] for one in message.get("commonStructs", [])}
     found = []
     for field in fields:
         name, kind, versions = field["name"], field["type"], field.get("versions")
         if "tag" in field:
             continue
-        if kind == "Cursor":
-            found.append((name, "b", versions, -1))
-        elif kind.startswith("[]"):
-            found.append((name, converted(field.get("fields", [])) or [TYPES.get(kind[2:])],
-                          versions))
+        inner = converted(field.get("fields") or common.get(kind.removeprefix("[]"), []), message)
+        if kind.startswith("[]"):
+            found.append((name, inner or [TYPES.get(kind[2:])], versions))
+        elif inner:
+            found.append((name, Single(inner, "nullableVersions" in field), versions, None))
         elif field.get("default") in ("-1", "null"):
             found.append((name, TYPES.get(kind), versions, json.loads(field["default"])))
         else:
@@ -42,28 +51,34 @@ def converted(fields):
     return found
 
 
-@pytest.fixture(scope="module")
-def apis():
+@functools.cache
+def definitions(release):
     """By the name of a request: its Api and its versions."""
     try:
         packages.need({"mvn": "maven"})
     except packages.Unavailable as why:
         pytest.skip(str(why))
-    jars = pathlib.Path(class_path("org.apache.kafka:kafka-clients:3.9.1")).parent
-    with zipfile.ZipFile(jars / "kafka-clients-3.9.1.jar") as jar:
+    jars = pathlib.Path(class_path(f"org.apache.kafka:kafka-clients:{release}")).parent
+    with zipfile.ZipFile(jars / f"kafka-clients-{release}.jar") as jar:
         messages = {pathlib.Path(path).stem:
                     json.loads(re.sub(rb"(?m)^\s*//.*", b"", jar.read(path)))
                     for path in jar.namelist() if path.endswith(".json")}
     found = {}
     for title, message in messages.items():
-        if message["type"] == "request":
+        if message["type"] == "request" and message["validVersions"] != "none":
             name = title.removesuffix("Request")
             flexible = int(message["flexibleVersions"].replace("none", "999").rstrip("+"))
             last = int(message["validVersions"].split("-")[-1])
-            found[name] = (Api(message["apiKey"], flexible, converted(message["fields"]),
-                               converted(messages[f"{name}Response"]["fields"])),
-                           range(FIRST.get(name, 0), last + 1))
+            response = messages[f"{name}Response"]
+            found[name] = (Api(message["apiKey"], flexible, converted(message["fields"], message),
+                               converted(response["fields"], response)),
+                           range(FIRST.get(name, 0), LAST.get(name, last) + 1))
     return found
+
+
+@pytest.fixture(scope="module")
+def apis():
+    return definitions("3.9.1")
 
 
 def fill(fields, values):
@@ -100,26 +115,71 @@ def ask(apis, client, topic):
     common |= {"Acks": -1, "Records": record_batch([b"value"]), "TransactionalId": None,
                "TimeoutMs": 60_000, "ResourceType": 2, "Configs": [], "EndpointType": 1,
                "ResponsePartitionLimit": 10}
-    return lambda name, version, **values: client.call(
-        apis[name][0], version, **fill(apis[name][0].request, common | values))
+
+    def call(name, version, **values):
+        api, _ = (apis if version in apis[name][1] else definitions(VERSION))[name]
+        return client.call(api, version, **fill(api.request, common | values))
+
+    return call
 
 
-def test_each_served_request_is_answered_in_every_version(apis, ask, client, topic):
-    served = {one.key: one for one in client.call(API_VERSIONS, 0).apis}
+@pytest.fixture
+def served(apis, client):
+    """By the name of a request: its versions, some of which are not advertised."""
+    names = {api.key: name for name, (api, _) in apis.items()}
+    found = {}
+    for one in client.call(API_VERSIONS, 0).apis:
+        required = apis[names[one.key]][1]
+        assert one.min <= required[0], names[one.key]
+        found[names[one.key]] = range(required[0], max(one.max, required[-1]) + 1)
+    return found
+
+
+def test_each_served_request_is_answered_in_every_version(served, ask, client, topic):
     special = {"AlterPartitionReassignments": {"Replicas": [3, 2, 1]},
                "Fetch": {"TopicId": describe(client, topic).id},
                "DeleteTopics": {"Name": f"{topic}.absent"},
                "DeleteGroups": {"Name": f"{topic}.absent"}}
-    assert all(apis[name][0].key in served for name in (
+    assert all(name in served for name in (
         *ERRORS, "ListPartitionReassignments", "DescribeClientQuotas", "DescribeTopicPartitions"))
-    for name, (api, versions) in apis.items():
-        if api.key not in served or re.search("Sasl|Scram", name):
+    for name, versions in served.items():
+        if name in TRANSACTIONAL or re.search("Sasl|Scram|ConsumerGroupHeartbeat", name):
             continue
-        assert served[api.key].min <= versions[0], name
         client.commit(topic, topic, 0, 0)
         for version in versions:
             errors = all_named("ErrorCode", ask(name, version, **special.get(name, {})))
             assert max(errors, key=abs) == ERRORS.get(name, 0), (name, version)
+
+
+@pytest.mark.parametrize("title", TRANSACTIONAL)
+def test_each_version_works_in_an_open_transaction(served, ask, client, topic, title):
+    for version in served[title]:
+        producer = TransactionalProducer(client, topic)
+        producer.send(topic, 0, [b"value"])
+        producer.send_offset(topic, topic, 0, 1)
+        values = {"TransactionalId": topic, "ProducerId": producer.id,
+                  "ProducerEpoch": producer.epoch}
+        values |= {f"V3AndBelow{key}": value for key, value in values.items()}
+        answer = ask(title, version, **values)
+        assert all_named("ErrorCode", answer) + all_named("PartitionErrorCode", answer) == [0]
+    TransactionalProducer(client, topic)  # aborts what is open
+
+
+@pytest.mark.parametrize("version", range(2))
+def test_the_new_group_protocol_has_the_assignment(served, ask, client, topic, version):
+    assert served["ConsumerGroupHeartbeat"] == served["ConsumerGroupDescribe"] == range(2)
+    values = {"MemberId": "member", "RebalanceTimeoutMs": 60_000, "TopicPartitions": []}
+
+    def heartbeat():
+        answer = ask("ConsumerGroupHeartbeat", version, **values)
+        assert answer.ErrorCode == 0, answer
+        values["MemberEpoch"] = answer.MemberEpoch
+        return answer.Assignment and answer.Assignment.TopicPartitions
+
+    assigned = {"TopicId": describe(client, topic).id, "Partitions": [0]}
+    assert wait_until(heartbeat) == [assigned]
+    [member] = ask("ConsumerGroupDescribe", version).Groups[0].Members
+    assert member.Assignment.TopicPartitions == [assigned | {"TopicName": topic}]
 
 
 def test_a_reassignment_changes_only_the_reported_factor(ask, client, topic):
