@@ -44,6 +44,7 @@ COVERED_ELSEWHERE = {
     "develop/clients.md": ["manual/other_languages_test.py"],
     "migrate/kafka.md": ["interop/kafka/kafka_move_test.py"],
     "develop/kafka.md": ["interop/kafka/kafka_connection_test.py"],
+    "develop/kafka-transactions.md": ["interop/kafka/kafka_connection_test.py"],
     "develop/mqtt.md": ["interop/mqtt/mqtt_connection_test.py"],
     "develop/stomp.md": ["interop/stomp/stomp_connection_test.py"],
     "develop/stream-protocol.md": ["interop/stream_protocol/rstream_test.py"],

@@ -66,8 +66,9 @@ def connections_of(api, client_id):
             if row["client_properties"].get("client_id") == client_id]
 
 
-def test_the_example_in_the_manual_prints_what_it_shows(cluster):
-    page = (ROOT / "docs/develop/kafka.md").read_text()
+@pytest.mark.parametrize("file", ["kafka.md", "kafka-transactions.md"])
+def test_the_example_in_the_manual_prints_what_it_shows(cluster, file):
+    page = (ROOT / "docs/develop" / file).read_text()
     program, console = re.findall(r"```(?:python|console)\n(.*?)```", page, re.DOTALL)[:2]
     program = program.replace("9092", str(cluster.kafka_address(2)[1]))
     printed = subprocess.check_output([sys.executable, "-c", program], text=True,
