@@ -263,9 +263,12 @@ def test_a_transaction_survives_a_restart_and_is_committed_during_an_alarm():
             succeeded(writer.add("s", 0))
             single.ctl(1, "set_vm_memory_high_watermark", "absolute", "1MB")
             wait_until(lambda: "blocking" in single.ctl(1, "-q", "list_connections", "state"))
-            refused = client.call(PRODUCE, 9, transaction="t", topics=one_partition(
-                "s", 0, records=batch_of(writer, 1))).topics[0].partitions[0]
-            assert refused.error == 19 and "blocked" in refused.message
+            large = record_batch([bytes(200_000)], attributes=TRANSACTIONAL, producer_id=writer.id,
+                                 producer_epoch=writer.epoch, base_sequence=1)
+            for version, batch in [(7, batch_of(writer, 1)), (12, large)]:
+                refused = client.call(PRODUCE, version, transaction="t",
+                                      topics=one_partition("s", 0, records=batch))
+                assert refused.topics[0].partitions[0].error == 19
             writer.commit()
             await_values(client, "s", [b"kept"])
 

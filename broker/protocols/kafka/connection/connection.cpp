@@ -88,7 +88,9 @@ bool Connection::check_first_frame() {
   const std::optional<std::int16_t> key = input_.key();
   if (is_handshake_complete()) [[likely]] {
     if (stream_.is_before_login()) stream_.on_logged_in();
-    if (key == produce_key && !client_.context().alarm().empty()) client_.on_publish_in_alarm();
+    // ProduceQueue refuses transactional batches instead, because an EndTxn may follow them.
+    if (key == produce_key && !client_.context().alarm().empty() && !input_.may_be_transactional())
+      client_.on_publish_in_alarm();
     return true;
   }
   if (!key) return true;

@@ -2,7 +2,21 @@
 
 #include <fmt/format.h>
 
+#include "broker/protocols/kafka/codec/messages/produce.h"
+
 namespace warren::kafka {
+
+bool Input::may_be_transactional() const {
+  const std::string_view arrived = unread().substr(0, size());
+  if (const auto frame = split_request(Bytes(nullptr, arrived.substr(frame_size_bytes)))) {
+    Reader reader(frame->rest, frame->version, ProduceRequest::api.is_flexible(frame->version));
+    reader.skip_tagged_fields();
+    std::optional<std::string_view> id;
+    reader(id);
+    if (reader.ok()) return id && !id->empty();
+  }
+  return arrived.size() < service::uncharged_bytes;
+}
 
 bool Input::check_size(std::uint64_t limit, std::string_view setting) {
   if (size() <= frame_size_bytes + limit) [[likely]]

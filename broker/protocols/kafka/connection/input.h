@@ -25,6 +25,8 @@ class Input {
   std::uint64_t size() const { return frame_bytes(unread()); }
   bool is_complete() const { return size() != 0 && size() <= unread().size(); }
   std::size_t partial_frame_bytes() const { return is_complete() ? 0 : size(); }
+  // Whether a Produce has a transactional id, or too little has arrived to tell. REQUIRES: key().
+  bool may_be_transactional() const;
 
   // Fails the connection, and returns false, if the first frame is larger than any request may be.
   bool check_request_size();

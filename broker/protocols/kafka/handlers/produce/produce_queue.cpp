@@ -59,13 +59,17 @@ ProduceError migrating_error() {
           "the topic is being copied from Kafka; run 'warrenctl move_from' to its end"};
 }
 
+ProduceError alarm_error(ErrorCode code, const std::string& alarm) {
+  return {code, fmt::format("the batch was not stored, because publishers are blocked: {}", alarm)};
+}
+
 // `verdict` is that of the request's last permission.
 std::optional<ProduceError> check_transactional_write(const PendingProduce& request,
                                                       const PartitionWrite& write, Verdict verdict,
-                                                      const catalog::Snapshot& catalog) {
+                                                      const service::ReactorContext& node) {
   if (!write.is_transactional) return std::nullopt;
   constexpr ErrorCode denied = ErrorCode::transactional_id_authorization_failed;
-  if (!catalog.allows(transaction_part_level))
+  if (!node.catalog().allows(transaction_part_level))
     return ProduceError{denied, std::string(transactions_need_upgrade)};
   if (request.producer() == nullptr)
     return ProduceError{denied, "a transactional batch needs its transactional id in the request"};
@@ -75,11 +79,8 @@ std::optional<ProduceError> check_transactional_write(const PendingProduce& requ
   if (producer_epoch_of(*write.sequence) != request.producer()->epoch)
     return ProduceError{ErrorCode::invalid_producer_id_mapping,
                         "a request's transactional batches must have one producer id and epoch"};
+  if (!node.alarm().empty()) return alarm_error(ErrorCode::not_enough_replicas, node.alarm());
   return std::nullopt;
-}
-
-ProduceError alarm_error(ErrorCode code, const std::string& alarm) {
-  return {code, fmt::format("the batch was not stored, because publishers are blocked: {}", alarm)};
 }
 
 }  // namespace
@@ -121,8 +122,8 @@ void ProduceQueue::add(std::shared_ptr<PendingProduce> request, const Verdicts& 
       fail(*request, writes[i], permission_error(verdicts[i]));
     else if (is_migrating(client_.context().catalog(), writes[i].target.stream))
       fail(*request, writes[i], migrating_error());
-    else if (auto error = check_transactional_write(*request, writes[i], verdicts.back(),
-                                                    context_.catalog()))
+    else if (auto error =
+                 check_transactional_write(*request, writes[i], verdicts.back(), context_.node()))
       fail(*request, writes[i], *std::move(error));
   if (request->producer() != nullptr) join_transaction(request);
   request->answer_if_decided();

@@ -19,10 +19,11 @@
 namespace warren::kafka {
 namespace {
 
+using enum ErrorCode;
+
 // A table with its leader, whose commands are applied at once. Markers are applied by mark().
 class KafkaTransactions : public catalog::CatalogTest {
  protected:
-  using enum ErrorCode;
   using State = TransactionState;
   static constexpr bool commit = true, abort = false;
 
