@@ -5,12 +5,13 @@ import released
 from fleet import Fleet, Node
 from kafka_client import METADATA, KafkaClient
 from kafka_cluster import KAFKA_OFFSET
+from kafka_group_peer import ConsumerMember
 from kafka_peer import SASL_HANDSHAKE, Closed, Record
 from kafka_scram import scram_accepts
 from secret_test import released_server
 from warren_cluster import wait_until
 
-POLICY_VIOLATION = 44
+UNSUPPORTED_VERSION, POLICY_VIOLATION = 35, 44
 QUIET = "prometheus.tcp.port = none"
 # The order of the bindings, and not the names, gives the partitions.
 PARTITIONS = ["orders-west", "orders-east"]
@@ -65,6 +66,8 @@ def check_that_level_5_is_awaited(client: KafkaClient) -> None:
         client.create_topic("single.early", settings={"remote.copy.lag.ms": "0"})
     client.create_topic("single.early", factor=1)
     assert client.factor_of("single.early") == 3
+    refusal = ConsumerMember(client, "early", "single.early", "m").beat()
+    assert refusal.error == UNSUPPORTED_VERSION and "feature level 5" in refusal.message
 
 
 def check_that_a_full_partition_refuses_alike(client: KafkaClient, new: Node, old: Node) -> None:

@@ -123,7 +123,7 @@ def test_invalid_requests_get_their_errors(peer, topic, name):
                           ({"type": ""}, 23), ({"member": "stranger"}, UNKNOWN_MEMBER),
                           ({"protocols": [{"name": "big", "metadata": bytes(5 << 20)}]}, 10)):
         assert client.call(JOIN, 3, **valid | change).error == error
-    assert client.call(FIND, 3, key="tx", type=1).error == 31
+    assert client.call(FIND, 3, key=name, type=9).error == 42
     response = client.call(COMMIT, 9, group=name, topics=[
         {"name": topic, "partitions": [{"index": 0, "offset": 4}, {"index": 1}, {"index": -1},
                                        {"index": 0, "metadata": "x" * 4097}]},
