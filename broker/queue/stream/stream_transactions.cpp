@@ -76,6 +76,8 @@ bool end_transaction(const log::BatchHeader& marker, QueueRecord& record,
 log::ProducerListing list_producers(log::ProducerQuery query, const QueueTable& queues,
                                     const log::SequencedProducers& producers, Stamp now) {
   log::ProducerListing listing;
+  if (query.scope == log::ProducerQuery::Scope::open_in_group && producers.open_count() == 0)
+    return listing;
   const QueueRecord* record = queues.find(query.stream);
   for (std::size_t steps = 0;
        steps < listing_steps_per_page && listing.producers.size() < listed_producers_per_page;
