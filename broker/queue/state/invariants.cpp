@@ -104,8 +104,6 @@ std::string broken_in_stream_transactions(const Machine& machine, const QueueRec
   }
   if (open != record.transactions->by_producer().size())
     return fmt::format("stream {}: a transaction lacks its producer", record.id);
-  if (!record.transactions->aborts().empty() && !machine.next_due())
-    return fmt::format("stream {}: its abort is not scheduled", record.id);
   return {};
 }
 
@@ -200,6 +198,7 @@ std::string broken_invariant(const Machine& machine) {
         machine.has_stream_timers() ? StreamTimers::due_of(record) : std::nullopt;
     for (const auto& due : {record.next_due(), of_stream})
       if (due) first_due = std::min(first_due.value_or(*due), *due);
+    if (!record.transactions->aborts().empty()) first_due = Stamp(1);
     bits += record.touched.size();
   });
   if (!broken.empty()) return broken;
