@@ -92,6 +92,7 @@ def test_a_transaction_ends_after_retention_has_emptied_its_partition(cluster, c
     wait_until(lambda: Partition(cluster, name).listed() == (0, 0))
 
 
+@pytest.mark.slow
 def test_an_abort_of_several_pages_ends_without_further_writes(cluster, client, name):
     client.create_topic(name)
     writer = TransactionalProducer(client, name)
