@@ -175,6 +175,8 @@ void Group::end_transaction(const group_action::EndTransaction& marker, Change& 
     for (auto& [partition, offset] : partitions) {
       const StoredOffset* old = offsets_.find(topic, partition);
       if (old != nullptr && old->write.number > offset.write.number) continue;
+      // A restore has replaced the topic, whose new streams have higher ids.
+      if (old != nullptr && old->stream > offset.stream) continue;
       offsets_.put(topic,
                    {partition, offset.stream, offset.offset, offset.leader_epoch,
                     std::move(offset.metadata)},
