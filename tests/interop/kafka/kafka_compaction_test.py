@@ -25,8 +25,14 @@ def updates(keys, count, seed=1):
 
 
 def await_records(partition, expected, node=1):
+    def is_clean():
+        """A follower may still have records that the leader has removed, but it lacks none."""
+        found, wanted = list(partition.read()), set(expected)
+        assert [record for record in found if record in wanted] == expected
+        return found == expected
+
     wait_until(lambda: partition.listed(node)[0] == len(expected), what="the cleaner")
-    assert list(partition.read()) == expected
+    wait_until(is_clean, what="the replica that is read")
 
 
 @pytest.fixture(scope="module")
@@ -55,7 +61,8 @@ def test_batches_of_every_codec_are_cleaned_and_tombstones_expire_later(cluster,
     assert topic["records"] == partition.listed()[0]
 
 
-def test_messages_take_part_through_their_key_and_amqp_reads_across_gaps(cluster, name, channel):
+def test_messages_take_part_through_their_key_and_amqp_reads_across_gaps(cluster, name, channel,
+                                                                         connect):
     partition = Partition(cluster, name).create(EAGER)
 
     def publish(body, **headers):
@@ -69,8 +76,9 @@ def test_messages_take_part_through_their_key_and_amqp_reads_across_gaps(cluster
     expected = [(1, None, b"no key"), (3, b"a", b"new"), (5, b"d", b"new"), (6, b"b", b"new"),
                 (7, b"c", None)]
     await_records(partition, expected)
-    channel.basic_qos(prefetch_count=10)
-    messages = channel.consume(partition.stream, arguments={"x-stream-offset": "first"})
+    on_leader = connect(wait_until(lambda: cluster.leader_of(partition.stream))).channel()
+    on_leader.basic_qos(prefetch_count=10)
+    messages = on_leader.consume(partition.stream, arguments={"x-stream-offset": "first"})
     assert [properties.headers["x-stream-offset"]
             for _, properties, _ in itertools.islice(messages, 5)] == [1, 3, 5, 6, 7]
 

@@ -182,6 +182,7 @@ def test_the_gaps_of_a_compacted_topic_are_crossed_in_both_directions(api, clien
         client.produce(name, 0, [Record(b"%d" % n, b"%d" % n if n in (3, 1700) else b"hot")
                                  for n in range(first, first + 500)])
     wait_until(lambda: api.get(path)["records"] == 3, what="the cleaner")
+    wait_until(lambda: len(numbers(api, path)) == 3, what="the replica of this node")
     assert numbers(api, path, count=1) == [2999, 1700, 3]
     assert numbers(api, path, order="oldest", offset=4) == [1700, 2999]
 

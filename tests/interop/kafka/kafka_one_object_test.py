@@ -64,7 +64,15 @@ def large(key):
     return [Record(os.urandom(1000), key)]
 
 
-def test_a_full_compacted_topic_takes_only_tombstones(kafka, channel, streams, set_policy, name):
+def keys_on_leader(cluster, topic, last):
+    """Omits tombstones. A follower may still have records that the cleaner has removed."""
+    leader = wait_until(lambda: cluster.leader_of(f"{topic}-0"))
+    with KafkaClient(cluster.kafka_address(leader)) as client:
+        return [one.key for one in client.read(topic, 0, last) if one.value]
+
+
+def test_a_full_compacted_topic_takes_only_tombstones(cluster, kafka, channel, streams, set_policy,
+                                                      name):
     kafka.create_topic(name, 1, {"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "1"})
     set_policy("policies", {"max-age": "1s", "max-length-bytes": 1})
     set_policy("operator-policies", LIMIT)
@@ -86,7 +94,8 @@ def test_a_full_compacted_topic_takes_only_tombstones(kafka, channel, streams, s
 
     kafka.produce(name, 0, [Record(None, b"1"), Record(None, b"2")], attributes=1)
     wait_until(lambda: kafka.offer(name, 0, large(b"new"))[0] == 0, what="the cleaner")
-    assert [one.key for one in kafka.read(name, 0, 7) if one.value] == [b"0", b"new"]
+    assert keys_on_leader(cluster, name, 7) == [b"0", b"new"]
+    wait_until(lambda: [one.key for one in kafka.read(name, 0, 7) if one.value] == [b"0", b"new"])
 
 
 def test_the_cleaner_starts_before_the_limit_with_default_timers():
@@ -145,7 +154,8 @@ def test_a_full_partition_confirms_the_ids_that_it_has(cluster, kafka, set_polic
     assert kafka.produce(name, 0, [Record(None, b"end")]) == 2
 
 
-def test_a_new_limit_cleans_or_trims_as_the_cleanup_policy_says(api, kafka, set_policy, name):
+def test_a_new_limit_cleans_or_trims_as_the_cleanup_policy_says(cluster, api, kafka, set_policy,
+                                                                name):
     for topic, policy in ((name, "compact"), (f"{name}.both", "compact,delete")):
         kafka.create_topic(topic, 1, {"cleanup.policy": policy})
         for key in b"abcdd":
@@ -154,7 +164,7 @@ def test_a_new_limit_cleans_or_trims_as_the_cleanup_policy_says(api, kafka, set_
     kafka.produce(f"{name}.both", 0, large(b"e"))
     wait_until(lambda: [api.get(f"queues/%2F/{topic}-0").get("messages")
                         for topic in (name, f"{name}.both")] == [4, 2])
-    assert [one.key for one in kafka.read(name, 0, 4)] == [b"a", b"b", b"c", b"d"]
+    assert keys_on_leader(cluster, name, 4) == [b"a", b"b", b"c", b"d"]
     set_policy("operator-policies", {"max-length-bytes": 9000})
     kafka.produce(name, 0, large(b"e"))
 
