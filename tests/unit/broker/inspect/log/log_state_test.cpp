@@ -34,6 +34,19 @@ LogReader channel_consumer_at(std::uint64_t next, const std::string& tag) {
           .position = {next}};
 }
 
+TEST(LogState, TheCommittedEndFollowsTheRowsOnlyIfItDiffers) {
+  std::vector states(2, stream_with_offsets(100, 150));
+  ByteWriter rows_alone;
+  row_codec::put(rows_alone, states, Form::full);
+  EXPECT_EQ(encode_rows(states, Form::full), rows_alone.str());
+  states[1].extension.unsent = {140, 145};
+  const auto decoded = decode_rows<LogState>(encode_rows(states, Form::full), Form::full);
+  EXPECT_EQ(decoded.at(0).lag_from(139), 11u);
+  EXPECT_EQ(decoded.at(1).lag_from(139), 1u);
+  EXPECT_EQ(decoded.at(1).lag_from(141), 0u);
+  EXPECT_EQ(decoded.at(1).committed().stable, 145u);
+}
+
 TEST(LogState, LagCountsOnlyTheRecordsThatTheStreamHas) {
   const LogState state = stream_with_offsets(100, 150);
   EXPECT_EQ(state.lag_from(0), 50u);

@@ -165,5 +165,13 @@ TEST_F(PartitionReading, TheBatchForAGapEndsAtTheHighWatermark) {
   EXPECT_EQ(head.records, 0);
 }
 
+TEST_F(PartitionReading, ARangeWithoutRowsIsAGap) {
+  append_batch(2);
+  log.skip_to(stream, end);
+  append_batch(1);
+  EXPECT_FALSE(read(0).is_gap);
+  EXPECT_TRUE(read(2).is_gap);
+}
+
 }  // namespace
 }  // namespace warren::kafka
