@@ -1,5 +1,5 @@
 // The committed rows of a stream: those below its stable offset that are neither aborted nor
-// markers. Without Kafka's transactions, all rows are committed. Pure functions.
+// markers. Without producers' transactions, all rows are committed. Pure functions.
 // REQUIRES, for all of them: record.stream.
 // docs/internals/decisions/0048-reading-from-any-replica.md.
 #pragma once
