@@ -41,7 +41,6 @@ class StreamTransactions {
     const log::ProducerTransaction id =
         draw_transaction(draw, before.value_or(log::ProducerTransaction{
                                    producer_id, producer.ended.epoch, producer.ended.number + 1}));
-    const Ordinal end = stream.messages.top().next;
     const bool is_marker = draw.one_in(6), commits = is_marker && draw.one_in(2);
     if (is_marker) {
       const auto marker = records::kafka::make_marker(id, commits, draw.number());
@@ -53,10 +52,10 @@ class StreamTransactions {
       group.send({publish(stream, "records", draw_header(draw, group, stream, id))});
     }
     const auto after = open_in(stream, producer_id);
-    if (stream.messages.top().next != end) {
+    if (const auto offset = stored_at(group, stream)) {
       CHECK(before && (is_marker ? before->number == id.number : before->epoch == id.epoch));
-      kinds_[end] = is_marker ? std::optional(log::RowKind::marker) : std::nullopt;
-      if (!is_marker) producer.offsets.push_back(end);
+      kinds_[*offset] = is_marker ? std::optional(log::RowKind::marker) : std::nullopt;
+      if (!is_marker) producer.offsets.push_back(*offset);
     }
     if (is_marker) CHECK(after == (before && before->number > id.number ? before : std::nullopt));
     if (before != after)
@@ -93,7 +92,7 @@ class StreamTransactions {
                         .as = queue::RestoredAs::in_stream};
     group.send({command});
     CHECK(open_in(stream, id.producer_id) == before);
-    if (stream.messages.top().next != end) kinds_[end] = kind;
+    if (const auto offset = stored_at(group, stream)) kinds_[*offset] = kind;
   }
 
  private:
@@ -109,6 +108,16 @@ class StreamTransactions {
                                                          std::uint64_t producer_id) {
     const log::OpenTransaction* open = stream.transactions->find(producer_id);
     return open == nullptr ? std::nullopt : std::optional(open->id);
+  }
+  // Where the last entry has stored its batch. Delayed messages may have become due with it.
+  static std::optional<Ordinal> stored_at(const CheckedGroup& group,
+                                          const queue::QueueRecord& stream) {
+    std::optional<Ordinal> offset;
+    queue::for_each_row(stream, Ordinal(), [&](const log::Row& row) {
+      if (row.id.entry == group.state().applied()) offset = row.offset;
+      return !offset;
+    });
+    return offset;
   }
   static queue::Publish publish(const queue::QueueRecord& stream, std::string_view body,
                                 std::string_view native) {
