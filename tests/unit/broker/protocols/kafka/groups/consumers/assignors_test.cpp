@@ -34,7 +34,7 @@ class KafkaAssignors : public ConsumerRig {
   }
   std::size_t moved_by(GroupAction action) {
     const TargetAssignment before = compute_target(group()).targets;
-    run(std::move(action));
+    EXPECT_EQ(run(std::move(action)).error, ErrorCode::none);
     expect_balance();
     std::size_t moved = 0;
     const TargetAssignment after = compute_target(group()).targets;
@@ -48,7 +48,7 @@ class KafkaAssignors : public ConsumerRig {
 TEST_F(KafkaAssignors, UniformMovesNoMorePartitionsThanNecessary) {
   sizes = {{'a', 6'000}, {'b', 4'000}};
   for (int i = 0; i < 1'000; ++i)
-    apply({key, joining(std::to_string(i), "ab")});
+    apply({.key = key, .action = joining(std::to_string(i), "ab"), .connection = connection});
   settle();
   expect_balance();
   EXPECT_EQ(moved_by(group_action::Leave{{"17"}}), 10u);
