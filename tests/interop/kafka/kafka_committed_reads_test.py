@@ -96,6 +96,31 @@ def test_librdkafka_reaches_the_end_at_both_isolation_levels(history, consumer):
     assert read("read_committed") == (b"abc", 11)
 
 
+def test_librdkafka_crosses_many_gaps_that_end_at_an_open_transaction(kafka, topic, consumer):
+    one, two = (TransactionalProducer(kafka(), topic + suffix) for suffix in "12")
+    client = consumer({"enable.partition.eof": True, "check.crcs": True, "fetch.wait.max.ms": 10})
+
+    def values_up_to(end):
+        values = []
+        while True:
+            record = client.poll(timing.HANG_S)
+            if not record.error():
+                values.append(record.value())
+                continue
+            assert record.error().code() == KafkaError._PARTITION_EOF
+            if record.offset() == end:
+                return values
+
+    client.assign([TopicPartition(topic, 0, 0)])
+    for first in range(0, 12 * 4, 4):
+        one.send(topic, 0, [b"x"])
+        two.send(topic, 0, [b"a"])
+        one.abort()
+        assert values_up_to(first + 1) == []
+        two.commit()
+        assert values_up_to(first + 4) == [b"a"]
+
+
 def test_a_fetch_waits_for_markers_and_crosses_aborted_batches(kafka, topic):
     one, two = (TransactionalProducer(kafka(), topic + suffix) for suffix in "12")
     one.send(topic, 0, [b"x", b"x"])
@@ -117,7 +142,7 @@ def test_a_fetch_waits_for_markers_and_crosses_aborted_batches(kafka, topic):
     for _ in range(8):
         session.fetch(isolation=1)
     wait_until(lambda: not session.fetch(isolation=1), what="an empty response")
-    assert batches_after(one.abort) == (2, [], [(1, "gap")])
+    assert batches_after(one.abort) == (2, [], [(1, "marker")])
     session.moved = {0: 2}
     assert batches_after(two.commit) == (5, [], [(2, "records"), (3, "marker"), (4, "marker")])
 

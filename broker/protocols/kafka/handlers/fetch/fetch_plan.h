@@ -33,7 +33,7 @@ inline std::size_t wrap_around(std::size_t index, std::size_t count) {
 ErrorCode fetch_error(Ordinal offset, const queue_group::LogExtent& extent);
 // True if the partition has rows for that reader, and is neither paused nor failed.
 bool has_backlog(const PartitionState& state);
-// True if only a gap lies between the reader and its end, which an empty batch must bridge.
+// True if only a gap lies between the reader and its end, which gap_batch() must bridge.
 bool has_final_gap(const PartitionState& state, Ordinal offset);
 
 // The data that some partitions have available for a fetch.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/records/kafka/batch_writer.h"
+#include "broker/records/kafka/marker.h"
 
 namespace warren::kafka {
 
@@ -40,10 +41,18 @@ class StoredPieceBody final : public LargeBody {
 
 }  // namespace
 
-std::string gap_batch(Ordinal end, const catalog::LeaderEpochs& epochs) {
-  return records::kafka::BatchWriter({.base_offset = static_cast<std::int64_t>(end.value - 1),
-                                      .leader_epoch = epochs.at(Ordinal(end.value - 1))})
-      .finish();
+// Aborts make gaps frequent for read_committed. librdkafka takes each response that has neither a
+// record nor a marker for a truncated one, and reports an error after ten. Other consumers get an
+// empty batch, because they may not know markers.
+std::string gap_batch(Ordinal end, const catalog::LeaderEpochs& epochs,
+                      service::Isolation isolation) {
+  std::string batch = isolation == service::Isolation::uncommitted
+                          ? records::kafka::BatchWriter().finish()
+                          : records::kafka::make_marker({.number = 1}, false, 0).body;
+  const Ordinal last(end.value - 1);
+  std::ranges::copy(records::kafka::placed_prefix(last.value, batch.size(), epochs.at(last)),
+                    batch.begin());
+  return batch;
 }
 
 PartitionReader::PartitionReader(const Ports& ports, const Task& task)

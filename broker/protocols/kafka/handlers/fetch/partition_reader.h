@@ -21,8 +21,9 @@
 
 namespace warren::kafka {
 
-// A batch without records that moves a consumer to `end`. REQUIRES: `end` is not 0.
-std::string gap_batch(Ordinal end, const catalog::LeaderEpochs& epochs);
+// A batch that only moves a consumer to `end`. REQUIRES: `end` is not 0.
+std::string gap_batch(Ordinal end, const catalog::LeaderEpochs& epochs,
+                      service::Isolation isolation);
 
 class PartitionReader {
  public:

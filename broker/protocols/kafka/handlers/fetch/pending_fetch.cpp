@@ -179,7 +179,8 @@ FetchResponse::Partition PendingFetch::describe(std::size_t slot) const {
     out.log_start_offset = static_cast<std::int64_t>(state.extent->first.value);
   }
   if (has_final_gap(state, positions_[slot].offset))
-    out.records.append(std::string_view(gap_batch(state.readable_end(), state.epochs)));
+    out.records.append(
+        std::string_view(gap_batch(state.readable_end(), state.epochs, state.isolation)));
   return out;
 }
 
@@ -239,7 +240,8 @@ void PendingFetch::take_outcome(std::size_t share, FetchResponse::Partition& out
     }
   }
   if (outcome.is_gap)
-    outcome.batches.append(std::string_view(gap_batch(state.readable_end(), state.epochs)));
+    outcome.batches.append(
+        std::string_view(gap_batch(state.readable_end(), state.epochs, state.isolation)));
   if (share > 0 && outcome.batches.size() > left) return;
   left -= std::min(left, outcome.batches.size());
   out.records = std::exchange(outcome.batches, {});

@@ -160,9 +160,14 @@ TEST_F(PartitionReading, ASmallRowInPartsNeedsNoHold) {
 }
 
 TEST_F(PartitionReading, TheBatchForAGapEndsAtTheHighWatermark) {
-  const auto head = records::kafka::BatchHead::decode(gap_batch(Ordinal(1ull << 40), {})).value();
-  EXPECT_EQ(head.base_offset + head.last_offset_delta + 1, std::int64_t{1} << 40);
-  EXPECT_EQ(head.records, 0);
+  using enum service::Isolation;
+  for (const service::Isolation isolation : {uncommitted, committed_with_markers}) {
+    const auto head =
+        records::kafka::BatchHead::decode(gap_batch(Ordinal(1ull << 40), {}, isolation)).value();
+    EXPECT_EQ(head.base_offset + head.last_offset_delta + 1, std::int64_t{1} << 40);
+    EXPECT_EQ(head.is_control(), isolation != uncommitted);
+    EXPECT_EQ(head.records, head.is_control() ? 1 : 0);
+  }
 }
 
 TEST_F(PartitionReading, ARangeWithoutRowsIsAGap) {
