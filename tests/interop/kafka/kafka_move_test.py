@@ -3,14 +3,11 @@ needs Apache Kafka."""
 
 import contextlib
 import dataclasses
-import http.client
-import http.server
 import pathlib
 import random
-import threading
 import time
 import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
 import pytest
@@ -30,6 +27,7 @@ from kafka_client import (
 from kafka_cluster import KafkaCluster
 from kafka_peer import BOOL, INT32, INT64, STRING, Api, Record, parse_records
 from management import Management
+from management_proxy import proxy_to
 from port_blocks import release_ports, reserve_ports
 from warren_cluster import HTTP_OFFSET, wait_until
 
@@ -141,36 +139,6 @@ def copy_and_kill(old: Side, new: Side) -> None:
         command.says("caught up")
 
 
-@contextlib.contextmanager
-def proxy_to(new: Side, admits: Callable[[str], bool]) -> Iterator[str]:
-    """Its address. It answers with 503 unless `admits` returns true for the path."""
-
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-            if not admits(self.path):
-                self.send_error(503)
-                return
-            connection = http.client.HTTPConnection(new.cluster.http_address(1))
-            with contextlib.closing(connection):
-                connection.request(self.command, self.path, body, dict(self.headers))
-                response = connection.getresponse()
-                self.send_response(response.status)
-                self.send_header("Content-Type", response.getheader("Content-Type", ""))
-                self.end_headers()
-                self.wfile.write(response.read())
-
-        def do_POST(self) -> None:
-            self.do_GET()
-
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
-        try:
-            yield f"127.0.0.1:{server.server_port}"
-        finally:
-            server.shutdown()
-
-
 def test_records_offsets_and_settings_are_kept(old: Side, new: Side) -> None:
     old.client.create_topic("orders", 4, {"retention.bytes": "123456789"})
     old.client.create_topic("orders-0", 1, {"message.timestamp.type": "LogAppendTime"})
@@ -264,7 +232,7 @@ def test_progress_restarts_the_timeout(old: Side, new: Side) -> None:
         time.sleep(delay_s)
         return passes
 
-    with (proxy_to(new, admits) as node,
+    with (proxy_to(new.cluster.http_address(1), admits) as node,
           start_move(old, new, "--no-wait", "--timeout", "3", node=node) as command):
         command.succeeds()
     assert not steps
@@ -278,7 +246,8 @@ def test_the_cutover_does_not_define_unchanged_topics(old: Side, new: Side) -> N
         return True
 
     member = old.client.join("g", "t")
-    with proxy_to(new, admits) as node, start_move(old, new, "--grace", "0", node=node) as command:
+    with (proxy_to(new.cluster.http_address(1), admits) as node,
+          start_move(old, new, "--grace", "0", node=node) as command):
         command.says("caught up")
         paths.clear()
         old.client.leave("g", member)

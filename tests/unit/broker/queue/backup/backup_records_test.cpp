@@ -31,6 +31,20 @@ TEST(BackupRecords, AContentHasTheDocumentedLayout) {
   EXPECT_FALSE(decode_saved_content("\x08\x01x\x01k\x01ptext"));
 }
 
+// Release 0.4 refuses both bits.
+TEST(BackupRecords, AnAbortedRowHasItsKindAndIsNoMessage) {
+  IndexRecord record{IndexRecord::Kind::in_stream, QueueId(7), {EntryIndex(8), Slot(9)}};
+  record.row_kind = log::RowKind::aborted;
+  record.transaction = 5;
+  ByteWriter out;
+  record.encode(out);
+  EXPECT_EQ(out.str(), "\x02\x07\x08\x09\x80\xc0\x01\x02\x05");
+  EXPECT_EQ(record.messages(), 0u);
+  ByteReader in(out.str()), unknown_kind("\x02\x07\x08\x09\x80\x40\x03");
+  EXPECT_EQ(IndexRecord::decode(in), record);
+  EXPECT_FALSE(IndexRecord::decode(unknown_kind));
+}
+
 // Released versions refuse the bit of the count, and the flag of the content.
 TEST(BackupRecords, ABatchHasItsCountAndAFlag) {
   IndexRecord record{IndexRecord::Kind::in_stream, QueueId(7), {EntryIndex(8), Slot(9)}};
