@@ -31,7 +31,7 @@ struct TransactionUsage {
 
 struct TransactionPage {
   std::vector<TransactionDescription> transactions;  // by their keys
-  std::vector<TransactionUsage> usage;               // on the last page, unless one id was asked for
+  std::vector<TransactionUsage> usage;  // on the last page, unless one id was asked for
   std::optional<TransactionKey> next;
 
   static void fields(auto& self, auto& io) { io(self.transactions, self.usage, self.next); }

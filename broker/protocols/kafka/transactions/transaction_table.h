@@ -57,7 +57,8 @@ class TransactionTable {
   };
 
   TransactionOutcome apply_to_id(const TransactionCommand& command, const Context& context);
-  TransactionOutcome change_id(TransactionalId& id, const TransactionAction& action, Change& change);
+  TransactionOutcome change_id(TransactionalId& id, const TransactionAction& action,
+                               Change& change);
   ErrorCode create(const TransactionKey& key);
   void expire(std::uint64_t slot, bool is_vhost_deleted, const Context& context);
   TransactionOutcome hold(std::uint32_t duration_ms, const Context& context);

@@ -1,6 +1,6 @@
-// TransactionWatch: the leader's part of Kafka's transaction coordinator. It reports missing markers
-// and what has expired, and answers queries. All deadlines are in the group's replicated time, so a
-// new leader keeps them. Owned by a QueueLeader; pure: time is an argument.
+// TransactionWatch: the leader's part of Kafka's transaction coordinator. It reports missing
+// markers and what has expired, and answers queries. All deadlines are in the group's replicated
+// time, so a new leader keeps them. Owned by a QueueLeader; pure: time is an argument.
 #pragma once
 
 #include <cstdint>
