@@ -172,3 +172,33 @@ def test_only_a_transaction_that_holds_readers_back_is_reported():
         assert seconds >= 0.2
         producer.commit()
         wait_until(lambda: not findings(api, "old_transaction", ""), what="the finding to end")
+
+
+@pytest.mark.slow
+def test_without_a_quorum_no_answer_looks_complete(cluster, api, peer, writer, topic, name):
+    tool = peer(1)
+    try:
+        for node in (2, 3):
+            cluster.hang(node)
+        assert tool.call(LIST_TRANSACTIONS, 0).error == 14
+        wait_until(lambda: api.ask("GET", TRANSACTIONS).warnings, what="the warning")
+        assert api.ask("POST", f"{TRANSACTIONS}/%2F/{name}/abort").status == 503
+    finally:
+        for node in (2, 3):
+            cluster.unhang(node)
+        cluster.wait_for_leaders(1)
+    writer.peer = peer(2)
+    writer.commit()
+    wait_until(lambda: visible_values(writer.peer, topic, 2) == [b"open", b"plain"])
+
+
+@pytest.mark.slow
+def test_a_vhost_is_reported_before_its_ids_are_refused():
+    with (KafkaCluster(1, settings=["warren.queue_groups=1"]) as node,
+          KafkaClient(node.kafka_address(1)) as client):
+        api = Management(node.port(1) + HTTP_OFFSET)
+        for number in range(6200):  # 91% of the memory
+            TransactionalProducer(client, f"{number:01000}")
+            assert number != 5900 or not findings(api, "transactional_ids_high", "")
+        wait_until(lambda: findings(api, "transactional_ids_high", "vhost '/'"), what="the finding")
+        assert len(set(names([client]))) == len(api.get(f"{TRANSACTIONS}?all=true")) == 6200

@@ -13,6 +13,7 @@ TEST(TransactionProblems, AVhostIsReportedOnceForItsFullestRaftGroup) {
       {"full", 90, 10}, {"full", 97, 3}, {"full", 1, 99}, {"roomy", 89, 11}, {"unused", 0, 0}};
   const auto problems = transaction_problems({}, usage);
   ASSERT_EQ(problems.size(), 1u);
+  EXPECT_EQ(problems[0].kind, "transactional_ids_high");
   EXPECT_THAT(problems[0].summary, testing::HasSubstr("vhost 'full' take 97%"));
 }
 
