@@ -1,13 +1,42 @@
 #include "broker/config/plugins/kafka/kafka_plugin.h"
 
+#include <algorithm>
+#include <iterator>
+
 #include "broker/config/auth/auth_rows.h"
 #include "broker/config/tables/rows.h"
 
 namespace warren::config {
 
-std::vector<Setting> kafka_rows() {
+namespace {
+
+std::vector<Setting> kafka_group_rows() {
   using namespace tables;
   return {
+      {"kafka.group_initial_rebalance_delay", Unit::milliseconds, &S::kafka_group_initial_delay,
+       "How long an empty group waits for further members before its first assignment", 0, hour_ms},
+      {"kafka.group_min_session_timeout", Unit::milliseconds, &S::kafka_group_min_session_timeout,
+       "The shortest session timeout that a group's member may ask for", 1, 24 * hour_ms},
+      {"kafka.group_max_session_timeout", Unit::milliseconds, &S::kafka_group_max_session_timeout,
+       "The longest session timeout that a group's member may ask for", 1, 24 * hour_ms},
+      {"kafka.consumer_session_timeout", Unit::milliseconds, &S::kafka_consumer_session_timeout,
+       "The time without heartbeats after which a member with group.protocol=consumer is removed",
+       100, 24 * hour_ms},
+      {"kafka.consumer_heartbeat_interval", Unit::milliseconds,
+       &S::kafka_consumer_heartbeat_interval,
+       "The time between the heartbeats of a member with group.protocol=consumer", 10, hour_ms},
+      {"kafka.offsets_retention", Unit::milliseconds, &S::kafka_offsets_retention,
+       "How long a group without members keeps its offsets. A change reaches a group at its next "
+       "join or commit",
+       60'000, hour_ms * 24 * 3650},
+  };
+}
+
+}  // namespace
+
+std::vector<Setting> kafka_rows() {
+  using namespace tables;
+  std::vector<Setting> rows{
       // Connections.
       {"kafka.vhost", Unit::text, &S::kafka_vhost,
        "The virtual host of Kafka clients whose user name does not have the form vhost:name"},
@@ -59,25 +88,9 @@ std::vector<Setting> kafka_rows() {
       {"kafka.default_retention", Unit::milliseconds, &S::kafka_default_retention,
        "How long a new topic keeps records, unless a setting or policy says so. 0: no limit", 0,
        hour_ms * 24 * 3650},
-
-      // Groups.
-      {"kafka.group_initial_rebalance_delay", Unit::milliseconds, &S::kafka_group_initial_delay,
-       "How long an empty group waits for further members before its first assignment", 0, hour_ms},
-      {"kafka.group_min_session_timeout", Unit::milliseconds, &S::kafka_group_min_session_timeout,
-       "The shortest session timeout that a group's member may ask for", 1, 24 * hour_ms},
-      {"kafka.group_max_session_timeout", Unit::milliseconds, &S::kafka_group_max_session_timeout,
-       "The longest session timeout that a group's member may ask for", 1, 24 * hour_ms},
-      {"kafka.consumer_session_timeout", Unit::milliseconds, &S::kafka_consumer_session_timeout,
-       "The time without heartbeats after which a member with group.protocol=consumer is removed",
-       100, 24 * hour_ms},
-      {"kafka.consumer_heartbeat_interval", Unit::milliseconds,
-       &S::kafka_consumer_heartbeat_interval,
-       "The time between the heartbeats of a member with group.protocol=consumer", 10, hour_ms},
-      {"kafka.offsets_retention", Unit::milliseconds, &S::kafka_offsets_retention,
-       "How long a group without members keeps its offsets. A change reaches a group at its next "
-       "join or commit",
-       60'000, hour_ms * 24 * 3650},
   };
+  std::ranges::move(kafka_group_rows(), std::back_inserter(rows));
+  return rows;
 }
 
 }  // namespace warren::config
