@@ -12,6 +12,17 @@
 
 namespace warren::kafka {
 
+namespace {
+
+// Flink starts a producer for each checkpoint, which may then be idle for most of its timeout.
+Stamp replaceable_from(const TransactionalId& id) {
+  const std::uint64_t idle_ms = id.transaction.number > 1 ? transaction_limits::reused_idle_ms
+                                                          : transaction_limits::single_use_idle_ms;
+  return id.changed_at.next(std::max<std::uint64_t>(idle_ms, id.timeout_ms));
+}
+
+}  // namespace
+
 TransactionOutcome TransactionTable::apply(const TransactionCommand& command,
                                            const Context& context) {
   if (command.recovery > header_.recovery) {
@@ -31,7 +42,8 @@ TransactionOutcome TransactionTable::apply(const TransactionCommand& command,
     return {abort_writers(writers->streams, context)};
   if (const auto* init = std::get_if<transaction_action::Init>(action)) {
     if (init->unused_id < 0) return {ErrorCode::invalid_request};
-    if (const ErrorCode error = create(command.key); error != ErrorCode::none) return {error};
+    if (const ErrorCode error = create(command.key, context); error != ErrorCode::none)
+      return {error};
   }
   return apply_to_id(command, context);
 }
@@ -83,17 +95,32 @@ TransactionOutcome TransactionTable::change_id(TransactionalId& id, const Transa
   return {};
 }
 
-ErrorCode TransactionTable::create(const TransactionKey& key) {
+ErrorCode TransactionTable::create(const TransactionKey& key, const Context& context) {
   if (slots_.contains(key)) return ErrorCode::none;
   if (key.name.empty() || key.name.size() > transaction_limits::id_bytes)
     return ErrorCode::invalid_request;
   TransactionalId id{key};
-  if (id.id_bytes() > room_for(key.vhost, &Usage::id_bytes)) return transactions_full;
+  if (!make_room(id, context)) return transactions_full;
   const std::uint64_t slot = ++header_.counter;
   slots_.emplace(key, slot);
   by_slot_.emplace(slot, std::move(id));
   end_change(slot);
   return ErrorCode::none;
+}
+
+// The vhost may be far beyond its room, because others have taken their guarantees. It is enough
+// that it does not grow.
+bool TransactionTable::make_room(const TransactionalId& id, const Context& context) {
+  std::size_t freed = 0;
+  while (id.id_bytes() > std::max(freed, room_for(id.key.vhost, &Usage::id_bytes))) {
+    const auto usage = by_vhost_.find(id.key.vhost);
+    if (usage == by_vhost_.end() || usage->second.idle.empty()) return false;
+    const auto [from, slot] = usage->second.idle.begin()->first;
+    if (context.now < from) return false;
+    freed += by_slot_.at(slot).id_bytes();
+    erase(slot, context);
+  }
+  return true;
 }
 
 void TransactionTable::expire(std::uint64_t slot, bool is_vhost_deleted, const Context& context) {
@@ -103,6 +130,10 @@ void TransactionTable::expire(std::uint64_t slot, bool is_vhost_deleted, const C
     begin_change(slot, context).force_abort(context.now);
     return end_change(slot);
   }
+  erase(slot, context);
+}
+
+void TransactionTable::erase(std::uint64_t slot, const Context& context) {
   slots_.erase(begin_change(slot, context).key);
   by_slot_.erase(slot);
 }
@@ -119,8 +150,7 @@ TransactionOutcome TransactionTable::hold(std::uint32_t duration_ms, const Conte
 
 std::uint64_t TransactionTable::resolve(TransactionNumber transaction) const {
   using transaction_action::Resolve;
-  for (const std::uint64_t slot : unfinished_)
-    if (by_slot_.at(slot).transaction == transaction) return Resolve::unfinished;
+  if (unfinished_numbers_.contains(transaction)) return Resolve::unfinished;
   for (const auto& [slot, id] : by_slot_)
     if (id.last_committed == transaction) return Resolve::committed;
   return Resolve::gone;
@@ -151,6 +181,10 @@ TransactionalId& TransactionTable::begin_change(std::uint64_t slot, const Contex
   const auto usage = by_vhost_.find(id.key.vhost);
   usage->second.id_bytes -= id.id_bytes();
   usage->second.participant_bytes -= id.participant_bytes();
+  if (id.is_unfinished())
+    unfinished_numbers_.erase(unfinished_numbers_.find(id.transaction));
+  else
+    usage->second.idle.erase({replaceable_from(id), slot});
   if (usage->second.id_bytes == 0) by_vhost_.erase(usage);
   bytes_ -= id.id_bytes() + id.participant_bytes();
   unfinished_.erase(slot);
@@ -165,7 +199,12 @@ void TransactionTable::end_change(std::uint64_t slot) {
   usage.id_bytes += id.id_bytes();
   usage.participant_bytes += id.participant_bytes();
   bytes_ += id.id_bytes() + id.participant_bytes();
-  if (id.is_unfinished()) unfinished_.insert(slot);
+  if (id.is_unfinished()) {
+    unfinished_.insert(slot);
+    unfinished_numbers_.insert(id.transaction);
+  } else {
+    usage.idle[{replaceable_from(id), slot}] = id.id_bytes();
+  }
 }
 
 // Ids stay for days, so they never get the last bytes, which transactions need.
@@ -181,11 +220,15 @@ std::size_t TransactionTable::room_for(const std::string& vhost, std::size_t Usa
                   std::min(below(guaranteed_bytes, own), below(most, bytes_)));
 }
 
-std::vector<TransactionUsage> TransactionTable::usage() const {
+std::vector<TransactionUsage> TransactionTable::usage(Stamp now) const {
   std::vector<TransactionUsage> all;
-  for (const auto& [vhost, used] : by_vhost_)
-    all.push_back(
-        {vhost, used.id_bytes + used.participant_bytes, room_for(vhost, &Usage::id_bytes)});
+  for (const auto& [vhost, used] : by_vhost_) {
+    std::size_t replaceable = 0;
+    for (auto at = used.idle.begin(); at != used.idle.end() && at->first.first <= now; ++at)
+      replaceable += at->second;
+    all.push_back({vhost, used.id_bytes + used.participant_bytes - replaceable,
+                   room_for(vhost, &Usage::id_bytes) + replaceable});
+  }
   return all;
 }
 

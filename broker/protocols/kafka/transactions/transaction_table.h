@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/base/state_part.h"
@@ -32,7 +33,8 @@ class TransactionTable {
   const TransactionalId* find(const TransactionKey& key) const;
   Stamp held_until() const { return header_.held_until; }
   std::size_t memory_bytes() const { return bytes_; }
-  std::vector<TransactionUsage> usage() const;
+  // Ids that new ones may replace count as room.
+  std::vector<TransactionUsage> usage(Stamp now) const;
 
   // See ReplicatedPart.
   void snapshot(std::vector<StatePart>& parts) const;
@@ -54,12 +56,16 @@ class TransactionTable {
   };
   struct Usage {
     std::size_t id_bytes = 0, participant_bytes = 0;
+    // The bytes of each idle id, by the time from which it may be replaced, and by its slot.
+    std::map<std::pair<Stamp, std::uint64_t>, std::size_t> idle;
   };
 
   TransactionOutcome apply_to_id(const TransactionCommand& command, const Context& context);
   TransactionOutcome change_id(TransactionalId& id, const TransactionAction& action,
                                Change& change);
-  ErrorCode create(const TransactionKey& key);
+  ErrorCode create(const TransactionKey& key, const Context& context);
+  bool make_room(const TransactionalId& id, const Context& context);
+  void erase(std::uint64_t slot, const Context& context);
   void expire(std::uint64_t slot, bool is_vhost_deleted, const Context& context);
   TransactionOutcome hold(std::uint32_t duration_ms, const Context& context);
   std::uint64_t resolve(TransactionNumber transaction) const;
@@ -75,6 +81,7 @@ class TransactionTable {
   std::map<std::uint64_t, TransactionalId> by_slot_;
   std::map<TransactionKey, std::uint64_t> slots_;
   std::set<std::uint64_t> unfinished_;
+  std::multiset<TransactionNumber> unfinished_numbers_;
   std::map<std::string, Usage> by_vhost_;
   std::size_t bytes_ = 0;
 

@@ -166,7 +166,7 @@ TransactionPage TransactionWatch::list(const transaction_query::List& query, Sta
     described.age_ms = now.value - std::min(now, id.started_at).value;
   }
   if (query.scope == one_id) return page;
-  for (TransactionUsage& usage : table_.usage())
+  for (TransactionUsage& usage : table_.usage(now))
     if (query.scope == all || usage.vhost == query.from.vhost)
       page.usage.push_back(std::move(usage));
   return page;

@@ -321,5 +321,50 @@ TEST_F(KafkaTransactions, AVhostWithTooManyIdsStopsNeitherItsProducersNorOtherVh
   EXPECT_EQ(init().error, none);
 }
 
+TEST_F(KafkaTransactions, NewIdsOfAFullVhostReplaceThoseThatWereUsedOnceAnHourAgo) {
+  constexpr std::uint32_t hour_ms = 3'600'000;
+  const auto key_of = [&](int number) {
+    return TransactionKey{key.vhost, key.vhost_id,
+                          std::string(1000, 'x') + std::to_string(10'000 + number)};
+  };
+  const auto start = [&](int number, std::uint32_t timeout_ms = 1000) {
+    key = key_of(number);
+    const auto outcome = run(transaction_action::Init{++last_id, timeout_ms, UINT32_MAX});
+    producer = outcome.producer();
+    return outcome.error;
+  };
+  const auto use = [&] {
+    end(commit, add().value);
+    mark();
+  };
+  pass(660'000);
+  constexpr int reused = 0, unmarked = 1, patient = 2, oldest = 3;
+  start(reused);
+  use();
+  use();
+  start(unmarked);
+  end(commit, add().value);
+  start(patient, 2 * hour_ms);
+  start(oldest);
+  use();
+  pass(1);
+  int next = oldest + 1;
+  while (next < 10'000 && start(next) == none)
+    ++next;
+  now += Milliseconds(hour_ms - 2);
+  EXPECT_EQ(start(next), transactions_full);
+  now += Milliseconds(1);
+  fail_over();
+  EXPECT_EQ(start(next), none);
+  EXPECT_EQ(table.find(key_of(oldest)), nullptr);
+  EXPECT_EQ(start(++next), transactions_full);
+  now += Milliseconds(1);
+  EXPECT_LT(table.usage(clock.stamp(now)).at(0).bytes, 5 * 2500u);
+  EXPECT_EQ(start(next), none);
+  for (const int kept : {reused, unmarked, patient, oldest + 2})
+    EXPECT_NE(table.find(key_of(kept)), nullptr) << kept;
+  EXPECT_LE(table.memory_bytes(), transaction_limits::shared_bytes);
+}
+
 }  // namespace
 }  // namespace warren::kafka
