@@ -56,10 +56,11 @@ struct ConsumerCoordinator::Request {
 void ConsumerCoordinator::heartbeat(GroupKey key, group_action::Heartbeat heartbeat,
                                     std::uint64_t retention_ms, OnResult done, Matcher match) {
   normalize_heartbeat(heartbeat);
-  const auto answered = answered_.extract({key.name, heartbeat.member.id});
+  const auto answered = answered_.find({key.name, heartbeat.member.id});
+  heartbeat.follows_response = answered != answered_.end();
   const auto request = std::make_shared<Request>(
       Request{std::move(key), std::move(heartbeat), retention_ms, std::move(done), std::move(match),
-              answered ? answered.mapped() : 0});
+              answered != answered_.end() ? std::exchange(answered->second, 0) : 0});
   if (request->heartbeat.epoch < 0) return send(request);
   if (request->heartbeat.epoch == group_action::Heartbeat::joins) return resolve(request);
   ask(request, [this, request] {
@@ -121,21 +122,27 @@ void ConsumerCoordinator::on_resolved(const SharedRequest& request, Subscription
 
 void ConsumerCoordinator::send(const SharedRequest& request) {
   channel_.send({request->key, request->heartbeat, request->retention_ms},
-                [this, request](GroupOutcome outcome) {
-                  if (outcome.error != ErrorCode::none) return request->done({outcome.error});
-                  if (request->heartbeat.epoch < 0)
-                    return request->done({.epoch = request->heartbeat.epoch});
-                  if (outcome.value == group_action::Heartbeat::must_be_repeated)
-                    return request->done({ErrorCode::coordinator_load_in_progress});
-                  request->heartbeat.epoch = static_cast<std::int32_t>(outcome.value);
-                  ask(request, [this, request] { finish(*request, true); });
-                });
+                std::bind_front(&ConsumerCoordinator::on_outcome, this, request));
+}
+
+void ConsumerCoordinator::on_outcome(const SharedRequest& request, GroupOutcome outcome) {
+  using group_action::Heartbeat;
+  const bool has_moved = outcome.error == Heartbeat::has_moved;
+  if (has_moved) answered_.erase({request->key.name, request->heartbeat.member.id});
+  if (has_moved || outcome.error == Heartbeat::must_be_repeated)
+    return request->done(
+        {.error = ErrorCode::coordinator_load_in_progress, .has_moved = has_moved});
+  if (outcome.error != ErrorCode::none) return request->done({outcome.error});
+  if (request->heartbeat.epoch < 0) return request->done({.epoch = request->heartbeat.epoch});
+  request->heartbeat.epoch = static_cast<std::int32_t>(outcome.value);
+  ask(request, [this, request] { finish(*request, true); });
 }
 
 void ConsumerCoordinator::finish(Request& request, bool sends_assignment) {
   ConsumerAnswer& answer = request.answer;
   if (answer.error != ErrorCode::none) return request.done({answer.error});
-  if (answered_.size() >= most_answered_members) answered_.clear();
+  if (!request.heartbeat.follows_response && answered_.size() >= most_answered_members)
+    answered_.clear();
   answered_[{request.key.name, request.heartbeat.member.id}] = answer.last_write;
   HeartbeatResult result{.epoch = answer.epoch, .is_waiting = answer.is_waiting};
   if (sends_assignment) result.assignment = std::move(answer.assignment);

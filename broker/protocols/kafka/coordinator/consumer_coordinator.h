@@ -25,6 +25,7 @@ struct HeartbeatResult {
   std::int32_t epoch = 0;
   std::optional<PartitionSet> assignment{};  // unset if it has not changed
   bool is_waiting = false;                   // it will soon change
+  bool has_moved = false;  // close the connection, whose further requests may also be outdated
 };
 
 struct PatternMatches {
@@ -55,10 +56,12 @@ class ConsumerCoordinator {
   void resolve(const SharedRequest& request);
   void on_resolved(const SharedRequest& request, Subscription subscription);
   void send(const SharedRequest& request);
+  void on_outcome(const SharedRequest& request, GroupOutcome outcome);
   void finish(Request& request, bool sends_assignment);
 
   GroupChannel& channel_;
   // The ConsumerAnswer::last_write that each member has been answered with, by its group and id.
+  // It is 0 if a later heartbeat has failed.
   std::map<std::pair<std::string, std::string>, std::uint64_t> answered_;
 };
 

@@ -197,8 +197,10 @@ struct EndTransaction {
 // A heartbeat of KIP-848. Unless the member leaves, the outcome's value is its epoch.
 struct Heartbeat {
   static constexpr std::int32_t joins = 0, leaves = -1, leaves_temporarily = -2;
-  // The outcome's value if the client must send it again on the same connection.
-  static constexpr std::uint64_t must_be_repeated = 0;
+  // The error if the client must send it again on the same connection.
+  static constexpr ErrorCode must_be_repeated = ErrorCode::rebalance_in_progress;
+  // The error if the member has moved from this connection to another. Nothing has changed.
+  static constexpr ErrorCode has_moved = ErrorCode::not_coordinator;
 
   MemberName member;
   std::int32_t epoch = joins;
@@ -213,11 +215,12 @@ struct Heartbeat {
   // Only a join stores these.
   std::string client_id{}, client_host{};
   std::optional<std::string> rack{};
+  bool follows_response = false;  // the member has had a successful heartbeat on this connection
 
   static void fields(auto& self, auto& io) {
     io(self.member, self.epoch, self.session_timeout_ms, self.rebalance_timeout_ms, self.names,
        self.pattern, self.assignor, self.owned, self.resolved, self.client_id, self.client_host,
-       self.rack);
+       self.rack, self.follows_response);
   }
 };
 

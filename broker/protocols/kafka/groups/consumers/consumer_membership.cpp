@@ -51,6 +51,12 @@ GroupOutcome ConsumerMembership::heartbeat(const Heartbeat& heartbeat, Change& c
     *this = ConsumerMembership();
     state_since_ = change.now;
   }
+  if (const auto known = members_.find(heartbeat.member.id);
+      known != members_.end() && known->second.last_write.writer != change.writer) {
+    if (heartbeat.follows_response) return {Heartbeat::has_moved};
+    if (heartbeat.epoch < 0 && known->second.has_rejoined)
+      if (const auto refusal = refuse_if_delayed(known->second, heartbeat, change)) return *refusal;
+  }
   if (heartbeat.epoch == Heartbeat::joins) return join(heartbeat, change);
   if (heartbeat.epoch == Heartbeat::leaves) return {leave(heartbeat.member, change)};
   if (heartbeat.epoch == Heartbeat::leaves_temporarily)
@@ -79,7 +85,7 @@ std::optional<GroupOutcome> ConsumerMembership::refuse_if_delayed(ConsumerMember
       (heartbeat.owned && partitions_.compare(member.number, *heartbeat.owned).lacks_own);
   if (!may_undo || member.phase == Phase::away) return std::nullopt;
   member.last_write = change.write();
-  return GroupOutcome{ErrorCode::none, Heartbeat::must_be_repeated};
+  return GroupOutcome{Heartbeat::must_be_repeated};
 }
 
 // A member that joins again, or succeeds a static member, has no partitions but keeps the target.
@@ -103,7 +109,9 @@ GroupOutcome ConsumerMembership::join(const Heartbeat& heartbeat, Change& change
     member.number = change.next_number();
     member.epoch = epoch_ + 1;
   } else {
+    const bool has_same_id = old == same;
     member = std::move(members_.extract(old).mapped());
+    member.has_rejoined = has_same_id;
     release_all(member);
   }
   member.session_timer = change.next_number();

@@ -40,13 +40,14 @@ struct ConsumerMember {
   std::int32_t epoch = 0;
   std::int32_t reported_epoch = 0;  // the responses with later ones may have been lost
   Phase phase = Phase::waiting;
+  bool has_rejoined = false;  // with the same id, so its request to leave may still be on its way
   Write last_write;
 
   static void fields(auto& self, auto& io) {
     io(self.number, self.session_timer, self.rebalance_timer, self.session_timeout_ms,
        self.rebalance_timeout_ms, self.instance_id, self.rack, self.client_id, self.client_host,
        self.assignor, self.subscription, self.subscribed_epoch, self.epoch, self.reported_epoch,
-       self.phase, self.last_write);
+       self.phase, self.has_rejoined, self.last_write);
   }
 };
 

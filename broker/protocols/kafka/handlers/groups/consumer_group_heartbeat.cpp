@@ -61,7 +61,7 @@ std::optional<std::string> heartbeat_problem(const ConsumerGroupHeartbeatRequest
 }
 
 std::optional<std::string> heartbeat_error_text(ErrorCode error,
-                                                const ConsumerGroupHeartbeatRequest& request) {
+                                                const ConsumerHeartbeatCall& call) {
   switch (error) {
     case ErrorCode::unsupported_version:
       return "group.protocol=consumer needs feature level 5: upgrade all nodes, and run 'warrenctl "
@@ -78,10 +78,9 @@ std::optional<std::string> heartbeat_error_text(ErrorCode error,
     case ErrorCode::unsupported_assignor:
       return "the assignor is unknown: set group.remote.assignor to 'uniform' or 'range'";
     case ErrorCode::invalid_regular_expression:
-      return "the pattern is refused: " +
-             topic_pattern_problem(request.pattern.value_or("")).value_or("subscribe again");
+      return "the pattern is refused: " + last_pattern_problem(call.context());
     case ErrorCode::invalid_request:
-      return heartbeat_problem(request);
+      return heartbeat_problem(call.request());
     default:
       return std::nullopt;
   }
@@ -89,10 +88,13 @@ std::optional<std::string> heartbeat_error_text(ErrorCode error,
 
 void refuse_consumer_heartbeat(const ConsumerHeartbeatCall& call, ErrorCode error) {
   if (error == ErrorCode::message_too_large) error = ErrorCode::group_max_size_reached;
-  call.answer({.error = error, .message = heartbeat_error_text(error, call.request())});
+  call.answer({.error = error, .message = heartbeat_error_text(error, call)});
 }
 
 void answer_consumer_heartbeat(const ConsumerHeartbeatCall& call, HeartbeatResult result) {
+  if (result.has_moved)
+    return call.context().fail(
+        "its group member has moved to another connection, so its heartbeats may be outdated");
   if (result.error != ErrorCode::none) return refuse_consumer_heartbeat(call, result.error);
   const Settings& settings = call.context().settings;
   Milliseconds interval = std::min(settings.kafka_consumer_heartbeat_interval,

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <expected>
 #include <functional>
 #include <memory>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -20,23 +22,48 @@ namespace {
 
 constexpr std::size_t longest_topic_pattern = 4096;
 constexpr int most_pattern_instructions = 5'000;
-constexpr std::int64_t topic_pattern_memory_bytes = 512 << 10;
+constexpr std::size_t most_pattern_repetitions = 1'000, most_unicode_classes = 16;
+// It ends a compilation early, whose time can grow with the square of the instructions.
+constexpr std::int64_t topic_pattern_memory_bytes = 96 << 10;
 // At worst, each instruction runs for each character. This many steps take a few milliseconds.
 constexpr std::size_t pattern_steps_per_turn = 500'000;
 
 using TopicIds = std::vector<catalog::TopicId>;
 
+// RE2 expands x{n,m} and \p before it applies its memory limit, which can take most of a second.
+// Quoted characters are counted too, because no topic has a brace or a backslash.
+bool is_slow_to_compile(std::string_view pattern) {
+  std::size_t repetitions = 0, classes = 0, number = 0;
+  char previous = 0;
+  for (const char next : pattern) {
+    if (previous == '\\' && (next == 'p' || next == 'P')) ++classes;
+    if (next == '}') repetitions += number;
+    if (next >= '0' && next <= '9')
+      number = std::min((previous == ',' ? 0 : 10 * number) + static_cast<std::size_t>(next - '0'),
+                        most_pattern_repetitions + 1);
+    else if (next != ',')
+      number = 0;
+    previous = next;
+  }
+  return repetitions > most_pattern_repetitions || classes > most_unicode_classes;
+}
+
 // Topics have ASCII names, and Latin-1 gives far smaller programs than UTF-8.
 std::expected<std::unique_ptr<RE2>, std::string> compile_topic_pattern(const std::string& pattern) {
   if (pattern.size() > longest_topic_pattern)
     return std::unexpected(fmt::format("it may have at most {} bytes", longest_topic_pattern));
+  if (is_slow_to_compile(pattern))
+    return std::unexpected(fmt::format(
+        "it may have at most {} Unicode classes, and counts in braces that add up to {}",
+        most_unicode_classes, most_pattern_repetitions));
   RE2::Options options(RE2::Latin1);
   options.set_log_errors(false);
   options.set_never_capture(true);
   options.set_max_mem(topic_pattern_memory_bytes);
   auto compiled = std::make_unique<RE2>(pattern, options);
-  if (!compiled->ok()) return std::unexpected(compiled->error());
-  if (compiled->ProgramSize() > most_pattern_instructions)
+  if (!compiled->ok() && compiled->error_code() != RE2::ErrorPatternTooLarge)
+    return std::unexpected(compiled->error());
+  if (!compiled->ok() || compiled->ProgramSize() > most_pattern_instructions)
     return std::unexpected("it is too complex: use fewer or shorter repetitions");
   return compiled;
 }
@@ -48,6 +75,7 @@ struct TopicPatternCache final : ConnectionPart {
   std::string pattern;
   CatalogIndex index;
   TopicIds matches;
+  std::string problem;  // of the last pattern that was refused
 };
 
 struct TopicPatternSearch {
@@ -100,9 +128,8 @@ void keep_readable_topics(ConnectionContext& context, const std::string& reader,
 
 }  // namespace
 
-std::optional<std::string> topic_pattern_problem(const std::string& pattern) {
-  const auto compiled = compile_topic_pattern(pattern);
-  return compiled ? std::nullopt : std::optional(compiled.error());
+const std::string& last_pattern_problem(ConnectionContext& context) {
+  return context.part<TopicPatternCache>().problem;
 }
 
 // With an authorizer, two logins of one user may have different permissions.
@@ -113,10 +140,13 @@ void match_readable_topics(ConnectionContext& context, const std::string& member
       std::bind_front(keep_readable_topics, std::ref(context),
                       user.authorizer ? "member " + member_id : "user " + user.name, done);
   const std::shared_ptr<const catalog::Snapshot> snapshot = context.node().definitions().catalog();
-  const auto& cache = context.part<TopicPatternCache>();
+  auto& cache = context.part<TopicPatternCache>();
   if (cache.pattern == pattern && cache.index == snapshot->index()) return filter(cache.matches);
   auto compiled = compile_topic_pattern(pattern);
-  if (!compiled) return done(std::unexpected(ErrorCode::invalid_regular_expression));
+  if (!compiled) {
+    cache.problem = std::move(compiled.error());
+    return done(std::unexpected(ErrorCode::invalid_regular_expression));
+  }
   continue_pattern_search(
       context, std::make_shared<TopicPatternSearch>(TopicPatternSearch{
                    *std::move(compiled), snapshot, catalog::list_topics(*snapshot, context.vhost()),

@@ -2,7 +2,6 @@
 // name. A long search is spread over several turns. Runs on the connection's reactor.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "broker/protocols/kafka/connection_context.h"
@@ -10,8 +9,8 @@
 
 namespace warren::kafka {
 
-// Says why the pattern is refused, if it is.
-std::optional<std::string> topic_pattern_problem(const std::string& pattern);
+// Says why match_readable_topics() has last refused a pattern of this connection.
+const std::string& last_pattern_problem(ConnectionContext& context);
 // A ConsumerCoordinator::Matcher. `done` does not run if the connection closes first.
 void match_readable_topics(ConnectionContext& context, const std::string& member_id,
                            const std::string& pattern, const OnPatternMatches& done);

@@ -53,8 +53,8 @@ class ConsumerRig : public GroupRig {
   ErrorCode send(Heartbeat action) {
     GroupOutcome outcome = run(action);
     if (outcome.error == write_conflict) outcome = run(action, outcome.value);
+    if (outcome.error == Heartbeat::must_be_repeated) outcome = run(action);
     if (outcome.error != ErrorCode::none || action.epoch < 0) return outcome.error;
-    if (outcome.value == Heartbeat::must_be_repeated) outcome = run(action);
     action.epoch = static_cast<std::int32_t>(outcome.value);
     clients[action.member.id] = {action.epoch, query(action).assignment};
     return outcome.error;
