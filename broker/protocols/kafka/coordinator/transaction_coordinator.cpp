@@ -79,10 +79,11 @@ void TransactionCoordinator::await(const transaction_query::Await& query,
                     });
 }
 
+// If only one were forgotten, two producers could keep displacing each other, and never commit.
 TransactionCoordinator::Known& TransactionCoordinator::remember(const Producer& producer) {
   if (known_.size() >= max_known_producers && !known_.contains(producer.epoch.id)) {
-    forget_writes(known_.begin()->first);
-    known_.erase(known_.begin());
+    known_.clear();
+    known_streams_ = 0;
   }
   Known& known = known_[producer.epoch.id];
   known.key = producer.key;
