@@ -190,8 +190,8 @@ def test_an_authorizers_outage_causes_only_retriable_errors(single, service, nam
         own.create_topic(name)
         writer = TransactionalProducer(own, name)
         writer.send(name, 0, [b"first"])
-        failing = name if resource == "id" else f"{name}-0"
-        service.decide = lambda one: Answer(status=503 if failing == one.fields.get("name") else 200)
+        down = name if resource == "id" else f"{name}-0"
+        service.decide = lambda one: Answer(status=503 if down == one.fields.get("name") else 200)
         writer.peer = client.log_in("external")
         for request, version, values in requests_of(writer, name):
             if resource == "id" or "topics" in values:
@@ -268,7 +268,7 @@ def test_a_transaction_has_a_thousand_partitions(peer, admin, create_topic, name
 
 @pytest.mark.slow
 def test_a_thousand_open_transactions_survive_a_failover(peer, kill, topic, name):
-    first, second = peer(), peer(2)
+    first, second = peer(), peer(2, user="guest")
     writers = [TransactionalProducer(first, f"{name}.{i}", 900_000, 1 + i % 2) for i in range(1000)]
     for i, writer in enumerate(writers):
         writer.send(topic, 0, [b"%d" % i])
