@@ -1,5 +1,6 @@
 // OffsetCommit and TxnOffsetCommit. The partitions that pass the checks here are stored together,
 // or not at all.
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -76,7 +77,8 @@ void answer_commit(const Call<Request>& call, const ErrorCodes& errors, ErrorCod
 }
 
 template <typename Request>
-void send_commit(const Call<Request>& call, const std::vector<PartitionAccess>& checked) {
+void send_commit(const Call<Request>& call, const std::vector<PartitionAccess>& checked,
+                 ErrorCode during_restore) {
   const Request& request = call.request();
   group_action::Commit commit{{}, {request.member_id, request.instance_id}, request.generation};
   ErrorCodes errors;
@@ -86,8 +88,7 @@ void send_commit(const Call<Request>& call, const std::vector<PartitionAccess>& 
       const PartitionAccess& access = checked[errors.size()];
       const std::string_view metadata = partition.metadata.value_or("");
       ErrorCode& error = errors.emplace_back(access.error);
-      // The position is from before a truncation, so the client must not repeat this commit.
-      if (error == ErrorCode::coordinator_load_in_progress) error = ErrorCode::illegal_generation;
+      if (error == ErrorCode::coordinator_load_in_progress) error = during_restore;
       if (error == ErrorCode::none && metadata.size() > group_limits::offset_metadata_bytes)
         error = ErrorCode::offset_metadata_too_large;
       if (error != ErrorCode::none) continue;
@@ -101,6 +102,23 @@ void send_commit(const Call<Request>& call, const std::vector<PartitionAccess>& 
                std::bind_front(answer_commit<Request>, call, std::move(errors)));
 }
 
+// A position in a topic that is being restored is outdated, so the client must not repeat its
+// commit. Members of KIP-848 do not expect illegal_generation, and may stop because of it.
+template <typename Request>
+void choose_restore_error(const Call<Request>& call, const std::vector<PartitionAccess>& checked) {
+  if (std::ranges::count(checked, ErrorCode::coordinator_load_in_progress,
+                         &PartitionAccess::error) == 0)
+    return send_commit(call, checked, ErrorCode::illegal_generation);
+  coordinator_of(call.context())
+      .describe(group_key(call.context(), call.request().group), {},
+                call.guard([call, checked](const Coordinator::Listed& listed) {
+                  const bool is_classic = listed && (listed->empty() || !listed->front().consumers);
+                  send_commit(
+                      call, checked,
+                      is_classic ? ErrorCode::illegal_generation : ErrorCode::unknown_member_id);
+                }));
+}
+
 template <typename Request>
 void start_commit(const Call<Request>& call, ErrorCode error) {
   if (error != ErrorCode::none) return answer_commit(call, {}, error);
@@ -109,7 +127,7 @@ void start_commit(const Call<Request>& call, ErrorCode error) {
     for (const auto& partition : topic.partitions)
       partitions.push_back({topic.name, partition.index});
   check_partitions(call.context(), std::move(partitions), Right::read,
-                   call.guard(std::bind_front(send_commit<Request>, call)));
+                   call.guard(std::bind_front(choose_restore_error<Request>, call)));
 }
 
 template <typename Request>
