@@ -188,7 +188,7 @@ TEST_F(KafkaConnection, ANewerApiVersionsGetsTheRangesInVersion0) {
   const ApiVersionsResponse refusal = expect<ApiVersionsRequest>(0, 0);
   EXPECT_EQ(refusal.error, ErrorCode::unsupported_version);
   EXPECT_THAT(refusal.apis,
-              testing::IsSupersetOf({testing::FieldsAre(0, 0, 11), testing::FieldsAre(18, 0, 4)}));
+              testing::IsSupersetOf({testing::FieldsAre(0, 0, 12), testing::FieldsAre(18, 0, 4)}));
   peer_->send(frame(ApiVersionsRequest{"a", "1"}));
   EXPECT_EQ(expect<ApiVersionsRequest>().error, ErrorCode::none);
 }
