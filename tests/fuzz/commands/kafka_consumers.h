@@ -76,8 +76,10 @@ class ConsumerCommands {
     for (const auto& [topic, partitions] : before.offsets)
       for (const auto& [partition, pending] : partitions) {
         const kafka::StoredOffset* stored = group()->offsets().find(topic, partition);
-        CHECK(stored != nullptr &&
-              (stored->offset == pending.offset || stored->write.number > pending.write.number));
+        CHECK(stored != nullptr);
+        // A later write stays, and so does the offset of a topic that has replaced this one.
+        CHECK(stored->offset == pending.offset || stored->write.number > pending.write.number ||
+              stored->stream > pending.stream);
       }
   }
 
