@@ -196,7 +196,7 @@ TEST_F(KafkaConnection, ANewerApiVersionsGetsTheRangesInVersion0) {
 TEST_F(KafkaConnection, BadInputClosesOnlyItsConnection) {
   for (const std::string& input :
        {"\0\0\0\0"s, "\0\0\0\3\0\x12\0"s, "\xff\xff\xff\xff"s, "\x16\3\1\2\0\1"s,
-        "\0\0\0\x0a\0\x44\0\0\0\0\0\1\xff\xff"s,  // a key that is not advertised
+        "\0\0\0\x0a\0\x34\0\0\0\0\0\1\xff\xff"s,  // a key that is not advertised
         "\0\1\0\0\0\x12"s,                        // too large before a login
         frame(ProduceRequest{}, 2), "\0\0\0\x0a\0\0\0\3\0\0\0\1\xff\xff"s}) {
     connect();
