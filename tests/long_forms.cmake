@@ -77,7 +77,8 @@ warren_long_forms(streams interop/stream_protocol/leader_kills_long.py
   interop/kafka/kafka_move_long.py
   interop/stream_protocol/consumer_faults_long.py interop/kafka/leader_kills_long.py
   interop/kafka/group_faults_long.py interop/kafka/applications_long.py
-  interop/kafka/java_tools_long.py)
+  interop/kafka/java_tools_long.py interop/kafka/exactly_once_long.py
+  interop/kafka/pipeline_long.py interop/kafka/missing_features_long.py)
 
 warren_long_forms(non-root manual/non_root_long.py)
 

@@ -8,10 +8,13 @@ import re
 import subprocess
 
 import pytest
+import timing
+from confluent_kafka import KafkaException
 from kafka_jvm import KAFKA, java_command
 
 TOPICS, CONFIGS, OFFSETS = "TopicCommand", "ConfigCommand", "GetOffsetShell"
 GROUPS, CONSUMER = "consumer.group.ConsumerGroupCommand", "consumer.ConsoleConsumer"
+TRANSACTIONS = "TransactionsCommand"
 
 
 @pytest.fixture(scope="module")
@@ -95,14 +98,16 @@ def test_records_are_written_measured_and_deleted(tool, topic, tmp_path):
     assert tool(OFFSETS, f"--topic {topic} --time earliest") == f"{topic}:0:2\n"
 
 
-def test_a_group_is_described_reset_and_deleted(tool, topic, name):
+@pytest.mark.parametrize("protocol", ["classic", "consumer"])
+def test_a_group_is_described_reset_and_deleted(tool, topic, name, protocol):
     group = f"--group {name}"
+    member = f"--topic {topic} {group} --command-property group.protocol={protocol}"
     tool("ConsoleProducer", f"--topic {topic}", "a\nb\nc\n")
     assert "\na\nb\nProcessed" in "\n" + tool(
-        CONSUMER, f"--topic {topic} {group} --from-beginning --max-messages 2")
+        CONSUMER, f"{member} --from-beginning --max-messages 2")
     assert f"{name} {topic} 0 2 3 1 " in tool(GROUPS, f"--describe {group}")
     tool(GROUPS, f"--reset-offsets {group} --topic {topic} --shift-by -1 --execute")
-    assert "\nb\nc\nProcessed" in "\n" + tool(CONSUMER, f"--topic {topic} {group} --max-messages 2")
+    assert "\nb\nc\nProcessed" in "\n" + tool(CONSUMER, f"{member} --max-messages 2")
     assert f"{name} Empty" in tool(GROUPS, "--list --state")
     tool(GROUPS, f"--delete {group}")
     assert name not in tool(GROUPS, "--list")
@@ -123,11 +128,39 @@ def test_only_the_right_password_logs_in(run, tmp_path, mechanism, module, passw
     assert (code == 1 and error in output) if error else code == 0, output
 
 
-def test_a_transactional_producer_is_told_what_is_missing(run):
-    code, output = run("Tools$Transaction")
-    assert code == 1 and "transactions are not supported" in output, output
+def test_each_transaction_of_javas_producer_has_its_own_epoch(tool, topic):
+    tool("Tools$Transactions", topic)
+    assert re.search(r"\npayments \d+ \d+ CompleteCommit", tool(TRANSACTIONS, "list"))
+    assert re.search(r" payments \d+ 2 CompleteCommit",
+                     tool(TRANSACTIONS, "describe --transactional-id payments"))
+    assert re.search(r"\n\d+ 2 .* None",
+                     tool(TRANSACTIONS, f"describe-producers --topic {topic} --partition 0"))
+    assert topic not in tool(TRANSACTIONS, f"find-hanging --topic {topic}")
+    assert "\ncommitted\nProcessed" in "\n" + tool(
+        CONSUMER, f"--topic {topic} --from-beginning --max-messages 1 "
+                  "--isolation-level read_committed")
 
 
-def test_a_consumer_of_the_new_protocol_is_told_to_use_the_classic_one(run, topic):
-    _, output = run(CONSUMER, f"--topic {topic} --command-property group.protocol=consumer")
-    assert "Set group.protocol=classic" in output, output
+@pytest.mark.parametrize("command", ["abort --topic {0} --partition 0 --start-offset 0",
+                                     "forceTerminateTransaction --transactionalId {0}"])
+def test_an_operator_aborts_a_transaction(tool, producer, topic, command):
+    writer = producer({"transactional.id": topic, "transaction.timeout.ms": 900_000})
+    writer.init_transactions(timing.HANG_S)
+    writer.begin_transaction()
+    writer.produce(topic, b"open")
+    assert writer.flush(timing.HANG_S) == 0
+    describe = f"describe-producers --topic {topic} --partition 0"
+    assert tool(TRANSACTIONS, describe).split()[-1] == "0"
+    tool(TRANSACTIONS, command.format(topic))
+    assert tool(TRANSACTIONS, describe).split()[-1] == "None"
+    with pytest.raises(KafkaException, match="FENCED"):
+        writer.commit_transaction(timing.HANG_S)
+
+
+@pytest.mark.parametrize(("main", "arguments", "error"), [
+    ("consumer.ConsoleShareConsumer", "--topic {} --timeout-ms 10000", "UnsupportedVersion"),
+    (CONFIGS, "--alter --user guest --add-config producer_byte_rate=1000", "ALTER_CLIENT_QUOTAS"),
+    (CONFIGS, "--alter --topic {} --add-config remote.storage.enable=true", "no tiered storage")])
+def test_share_groups_quotas_and_tiered_storage_give_errors(run, topic, main, arguments, error):
+    _, output = run(main, arguments.format(topic))
+    assert error in output, output

@@ -14,19 +14,27 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.internals.Exit;
 
 public class Tools {
   private static Integer exitCode;
 
-  // The console producer cannot begin a transaction.
-  public static class Transaction {
+  // The console producer cannot begin a transaction. The last argument is a topic.
+  public static class Transactions {
     public static void main(String[] arguments) {
       try (var producer = new KafkaProducer<>(
           Map.of("bootstrap.servers", arguments[1], "transactional.id", "payments"),
           new StringSerializer(), new StringSerializer())) {
         producer.initTransactions();
+        producer.beginTransaction();
+        producer.send(new ProducerRecord<>(arguments[2], "aborted"));
+        producer.flush();
+        producer.abortTransaction();
+        producer.beginTransaction();
+        producer.send(new ProducerRecord<>(arguments[2], "committed"));
+        producer.commitTransaction();
       }
     }
   }
