@@ -6,9 +6,13 @@ Each has three nodes, replication 3 and acks=all. Warren syncs every write, and 
 Each figure for CPU is the median of --rounds measurements, without the CPU of the idle nodes and of
 Java's compilers. Before them, small batches are written and read until those compilers are nearly
 idle. The command fails if that takes too long, or if a figure is lost in the idle nodes' CPU.
+
+--transactions measures only small transactions, after a warm-up of the same kind. If that reaches
+its limit, the compilers' share of the CPU shows how much Kafka's rate may still rise.
 """
 
 import argparse
+import concurrent.futures
 import contextlib
 import functools
 import itertools
@@ -18,6 +22,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from typing import NamedTuple
 
 import import_paths
 import costs
@@ -42,8 +47,21 @@ IDLE_SAMPLES = 3
 FOLLOWED_RECORDS = 500
 FOLLOWED_PARTITIONS = 1000
 MANY_PARTITIONS = 10_000
+TRANSACTION_PRODUCERS = (1, 16)
+TRANSACTION_PARTITIONS = 2
+TRANSACTION_ROUND_S = 4
+TRANSACTION_WARM_UP_S = 90
+WARM_UP_S = 600
 Cluster = KafkaCluster | ApacheKafka
 Cost = tuple[float, float]  # µs of CPU in all, and what idle nodes would have taken
+
+
+class TransactionRound(NamedTuple):
+    rate: float
+    transactions: int
+    latency_ms: float
+    cpu_us: float  # of one transaction
+    compiler_share: float
 
 
 class Subject:
@@ -185,12 +203,49 @@ def measure_pause(subject: Subject) -> None:
     print(f"  A producer's pause after the leader's kill: {pause:.2f} s", flush=True)
 
 
+def transaction_round(subject: Subject, topic: kafka_load.Topic,
+                      producers: list[Producer]) -> TransactionRound:
+    began, cpu, compiling = time.monotonic(), subject.cpu_us(), subject.compiler_us()
+    transact = functools.partial(topic.transact, seconds=TRANSACTION_ROUND_S * subject.scale)
+    with concurrent.futures.ThreadPoolExecutor(len(producers)) as pool:
+        durations = list(itertools.chain.from_iterable(pool.map(transact, producers)))
+    rate = len(durations) / (time.monotonic() - began)
+    cpu, compiling = subject.cpu_us() - cpu, subject.compiler_us() - compiling
+    return TransactionRound(rate, len(durations), statistics.median(durations) * 1000,
+                            cpu / len(durations), compiling / (cpu + compiling))
+
+
+def measure_transactions(subject: Subject, rounds: int, warm_up_s: float) -> None:
+    """Each producer commits one transaction after another. The CPU includes that of idle nodes."""
+    with kafka_load.topic(subject.servers, TRANSACTION_PARTITIONS) as topic:
+        producers = [topic.producer({"transactional.id": f"bench-{number}"})
+                     for number in range(max(TRANSACTION_PRODUCERS))]
+        for producer in producers:
+            producer.init_transactions(START_S)
+        end = time.monotonic() + warm_up_s
+        done = [transaction_round(subject, topic, producers)]
+        while done[-1].compiler_share > WARM_COMPILER_SHARE and time.monotonic() < end:
+            done.append(transaction_round(subject, topic, producers))
+        for count in TRANSACTION_PRODUCERS:
+            each = sorted(transaction_round(subject, topic, producers[:count])
+                          for _ in range(rounds))
+            median = each[rounds // 2]
+            print(f"  {count} producer(s): {median.rate:.0f} transactions a second "
+                  f"({each[0].rate:.0f} to {each[-1].rate:.0f}), each {median.latency_ms:.1f} ms "
+                  f"and {median.cpu_us:.0f} µs of CPU; compilers take {median.compiler_share:.0%}",
+                  flush=True)
+            done += each
+        topic.read(sum(one.transactions for one in done) * TRANSACTION_PARTITIONS)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("brokers", nargs="*", default=["warren", "kafka"], metavar="BROKER")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--warm-up", type=float, default=600, help="its limit in seconds")
+    parser.add_argument("--warm-up", type=float, help=f"its limit in seconds: {WARM_UP_S}, or "
+                        f"{TRANSACTION_WARM_UP_S} for transactions")
+    parser.add_argument("--transactions", action="store_true", help="only small transactions")
     parser.add_argument("--sizes", type=int, nargs="+", choices=RECORDS, default=list(RECORDS))
     parser.add_argument("--cpu-only", action="store_true", help="only write and read batches")
     parser.add_argument("--scale", type=float, default=1, help="of all amounts, for a trial")
@@ -204,7 +259,11 @@ def main() -> None:
                             KafkaCluster(settings=["kafka.advertised_host=127.0.0.1"]))
         try:
             subject = Subject(cluster.start(), options.scale)
-            warm_up(subject, options.warm_up)
+            if options.transactions:
+                measure_transactions(subject, options.rounds,
+                                     options.warm_up or TRANSACTION_WARM_UP_S)
+                continue
+            warm_up(subject, options.warm_up or WARM_UP_S)
             for partitions, size in itertools.product(PARTITIONS, options.sizes):
                 measure_cpu(subject, partitions, size, options.rounds)
             print(f"  Peak memory of a node: {subject.peak_mib()} MiB", flush=True)

@@ -84,6 +84,17 @@ class Topic:
             flush(producer)
             time.sleep(TRICKLE_INTERVAL_S)
 
+    def transact(self, producer: Producer, seconds: float) -> list[float]:
+        """Commits transactions with one record for each partition, and returns their durations."""
+        durations, end = [], time.monotonic() + seconds
+        while (began := time.monotonic()) < end:
+            producer.begin_transaction()
+            for index in range(self.partitions):
+                producer.produce(self.name, bytes(100), partition=index)
+            producer.commit_transaction(TIMEOUT_S)
+            durations.append(time.monotonic() - began)
+        return durations
+
 
 def is_served(admin: AdminClient, name: str, partitions: int) -> bool:
     """Kafka confirms a new topic before its leaders have created their partitions."""
