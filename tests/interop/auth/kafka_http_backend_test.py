@@ -2,6 +2,7 @@
 
 from http_backend_test import PASSWORD, PORT, answer, service, urls
 from kafka_client import FETCH, METADATA, KafkaClient, one_partition
+from kafka_group_peer import CONSUMER_HEARTBEAT, NOT_AVAILABLE, ConsumerMember, await_shares
 from logins import connect, may, running
 from warren_cluster import wait_until
 
@@ -33,7 +34,11 @@ def test_it_decides_about_each_stream_and_group_and_its_outage_is_no_denial() ->
             ("write", "open-1"), ("read", "open-1"), ("read", "group")]
 
         assert [one.name for one in anna.call(METADATA, 1, topics=None).topics] == ["open"]
+        member = ConsumerMember(anna, "group", "", "m")
+        assert member.beat(topics=[], pattern=".*").error == 0
+        await_shares([member], [2])
         owner.create_topic("broken")
+        assert anna.call(CONSUMER_HEARTBEAT, 1, **member.identity()).error == NOT_AVAILABLE
         assert [anna.offer(topic, 0, [b"value"])[0] for topic in ("secret", "secret.no", "broken")
                 ] == [TOPIC_DENIED, TOPIC_DENIED, NOT_ENOUGH_REPLICAS]
         assert anna.produce("open", 1, [b"value"]) == 3
@@ -58,9 +63,13 @@ def test_a_repeated_fetch_and_the_use_of_the_exchange_end_with_their_permission(
         anna.create_topic("t", 20)
         wait_until(lambda: error() == 0)
         assert may(amqp, "basic_publish", "t", "1", b"")
+        member = ConsumerMember(anna, "group", "", "m")
+        assert member.beat(topics=[], pattern=".*").error == 0
+        await_shares([member], [20])
         denied.add("t-0")
         wait_until(lambda: not may(amqp, "basic_publish", "t", "1", b""))
         wait_until(lambda: error() == TOPIC_DENIED)
+        await_shares([member], [0])
 
 
 def test_a_monitoring_user_sees_topics_only_while_it_has_the_vhost() -> None:

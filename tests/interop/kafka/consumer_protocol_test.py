@@ -2,6 +2,7 @@
 timeouts and the rules for delayed requests."""
 
 import contextlib
+import json
 
 import pytest
 import timing
@@ -13,6 +14,7 @@ from kafka_group_peer import (
     FENCED,
     FETCH,
     GROUP_DENIED,
+    LOADING,
     TOPIC_DENIED,
     UNKNOWN_MEMBER,
     ConsumerMember,
@@ -23,9 +25,10 @@ from kafka_group_peer import (
     node_of,
 )
 from kafka_peer import Closed
-from warren_cluster import wait_until
+from metrics_page import scrape
+from warren_cluster import HTTP_OFFSET, wait_until
 
-INCONSISTENT, INVALID, NOT_EMPTY, NOT_FOUND = 23, 42, 68, 69
+INCONSISTENT, INVALID, NOT_EMPTY, NOT_FOUND, NO_ROOM = 23, 42, 68, 69, 81
 FENCED_EPOCH, UNRELEASED, BAD_ASSIGNOR, STALE_EPOCH, BAD_PATTERN = 110, 111, 112, 113, 128
 PROTOCOL = {"group.protocol": "consumer"}
 
@@ -100,6 +103,87 @@ def test_bad_heartbeats_are_refused_with_a_reason(peer, name):
         response = member.beat(**{field: value})
         assert (response.error, bool(response.message)) == (error, True), field
     assert member.details().error == NOT_FOUND
+
+
+def test_a_pattern_that_is_slow_to_compile_is_refused_beforehand(peer, topic, name):
+    member = ConsumerMember(peer(), name, topic, "m")
+    for pattern in (".{0,999}" * 10, "a{999,}b{2}", "(?i)" + r"\PL" * 17):
+        assert "counts in braces" in member.beat(pattern=pattern).message
+    assert "too complex" in member.beat(pattern="(abcdefghijklmnop){1000}").message
+    names = "|".join(f"{number}-{name}" for number in range(1000))[:4000]
+    for pattern in (f"{names}|{topic}", topic + r"\pL{0,1}|a{500,999}"):
+        assert member.beat(topics=[], pattern=pattern).error == 0
+        await_shares([member], [1])
+
+
+def test_extreme_values_leave_the_group_intact(peer, topic, name):
+    member, most = ConsumerMember(peer(), name, topic, "m" * 1024, "i" * 1024), 2**31 - 1
+    assert member.beat(rebalance_ms=most, topics=[topic, topic, "", "\0", "t" * 30_000]).error == 0
+    await_shares([member], [1])
+    odd = [{"id": member.owned[0].id, "partitions": [most, 0, 0, -1, -most - 1]}] * 2
+    assert member.beat(owned=odd, rebalance_ms=-most - 1).error == 0
+    assert member.beat(generation=most).error == FENCED_EPOCH
+    assert member.beat(topics=[str(one) + "t" * 30_000 for one in range(80)]).error == NO_ROOM
+    assert (member.poll(), member.commit(2**63 - 1), member.details().state) == (1, 0, "Stable")
+
+
+@pytest.mark.parametrize("epoch", [-2, -1, 0, 1])
+def test_the_connection_that_a_member_has_left_releases_nothing(peer, topic, name, epoch):
+    old = peer(1)
+    member = ConsumerMember(old, name, topic, "m", "i")
+    await_shares([member], [1])
+    member = ConsumerMember(peer(2), name, topic, "m", "i")
+    await_shares([member], [1])
+    late = member.identity() | {"generation": epoch, "rebalance_ms": 1, "topics": [], "owned": []}
+    with pytest.raises(Closed):
+        wait_until(lambda: old.call(CONSUMER_HEARTBEAT, 1, **late).error == 0)
+    assert (member.poll(), member.generation) == (1, 1)
+
+
+def test_a_rejoined_member_must_repeat_a_leave_on_a_new_connection(peer, topic, name):
+    for node in (1, 2):
+        member = ConsumerMember(peer(node), name, topic, "m")
+        await_shares([member], [1])
+
+    def is_refused():
+        member.peer = peer(3)
+        with contextlib.suppress(Closed):  # by a node that has been slow
+            return member.peer.call(CONSUMER_HEARTBEAT, 1, group=name, member="m").error == LOADING
+
+    wait_until(is_refused)
+    assert member.details().state == "Stable"
+    member.beat(generation=-1)
+    assert member.details().state == "Empty"
+
+
+def test_operators_see_reset_and_delete_the_group(cluster, peer, api, topic, name):
+    def shown(*arguments):
+        [row] = json.loads(cluster.ctl(2, "--quiet", *arguments, "--formatter", "json"))
+        return row
+
+    def measured():
+        pages = [scrape(cluster.port(node) + HTTP_OFFSET + 20, "/metrics/per-object")
+                 for node in (1, 2, 3)]
+        return [sample.value for metric in ("lag", "members") for page in pages
+                for sample in page.find(f"warren_kafka_group_{metric}", group=name)]
+
+    with KafkaClient(cluster.kafka_address(1)) as client:
+        client.produce(topic, 0, [b"x"] * 5)
+    member = ConsumerMember(peer(), name, topic, "m")
+    await_shares([member], [1])
+    assert member.commit(2) == 0
+    wait_until(lambda: member.poll() and measured() == [3, 1], what="the metrics")
+    row = shown("list_kafka_groups", "--topic", topic)
+    assert (row["name"], row["state"], row["members"], row["lag"]) == (name, "Stable", 1, 3)
+    assert shown("show_kafka_group", name, "--members")["assignment"] == {topic: [0]}
+    path = f"warren/kafka/groups/%2F/{name}"
+    for refusal in (api.ask("POST", f"{path}/reset", {"to": "latest"}), api.ask("DELETE", path)):
+        assert "has 1 member" in str(refusal.body)
+    member.beat(generation=-1)
+    cluster.ctl(2, "reset_kafka_group", name, "latest")
+    assert member.committed().offset == 5
+    cluster.ctl(2, "delete_kafka_group", name)
+    assert (member.committed().offset, member.details().error) == (-1, NOT_FOUND)
 
 
 def test_a_pattern_follows_topics_and_permissions(cluster, peer, api, admin, name):

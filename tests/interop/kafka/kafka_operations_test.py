@@ -7,6 +7,7 @@ import subprocess
 import pytest
 from kafka_client import KafkaClient
 from kafka_cluster import KafkaCluster
+from kafka_group_peer import ConsumerMember, await_shares
 from kafka_peer import Record
 from management import Management
 from metrics_page import scrape
@@ -124,6 +125,12 @@ def test_a_group_that_does_not_become_stable_is_reported():
                                 group="mailer")
             assert seconds >= 0.2
             client.leave("mailer", joined)
+
+            client.create_topic("orders", 2)
+            stuck, waiting = (ConsumerMember(client, "printer", "orders", one) for one in "ab")
+            await_shares([stuck], [2])
+            assert waiting.poll() == 0
+            wait_until(lambda: findings(api, "group_rebalancing", "printer"), what="the finding")
         assert findings(api, "group_rebalancing", "mailer") == []
     finally:
         node.destroy()

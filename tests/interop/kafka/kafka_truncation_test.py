@@ -11,6 +11,7 @@ from confluent_kafka import TopicPartition
 from confluent_kafka.admin import AdminClient
 from kafka_client import ERROR, NEVER, OFFSET_FETCH, THROTTLE, KafkaClient, by_topic, one_partition
 from kafka_cluster import KafkaCluster
+from kafka_group_peer import ILLEGAL_GENERATION, UNKNOWN_MEMBER, ConsumerMember, Member
 from kafka_peer import INT32, INT64, STRING, Api, Record
 from management import Management
 from warren_cluster import CTL, HTTP_OFFSET, wait_until
@@ -98,8 +99,11 @@ def test_running_clients_continue_at_the_end_of_the_backup(cluster, client, name
     assert epochs == sorted(set(epochs))
 
 
+@pytest.mark.parametrize("settings", [
+    pytest.param({"heartbeat.interval.ms": 100}, id="classic"),
+    pytest.param({"group.protocol": "consumer"}, id="consumer", marks=pytest.mark.slow)])
 def test_a_running_group_continues_at_its_restored_offset(cluster, client, name, consumer,
-                                                          tmp_path):
+                                                          tmp_path, settings):
     saved = [b"%d" % number for number in range(10)]
     client.create_topic(name)
     client.produce(name, 0, saved)
@@ -109,7 +113,7 @@ def test_a_running_group_continues_at_its_restored_offset(cluster, client, name,
     delete(cluster, name)
     client.create_topic(name)
     client.produce(name, 0, [b"newer"] * 7)
-    reader = consumer({"heartbeat.interval.ms": 100})
+    reader = consumer(settings)
     reader.subscribe([name])
     values_from(reader, 7)
     with ThreadPoolExecutor() as pool:
@@ -162,6 +166,10 @@ def test_an_unfinished_restore_keeps_clients_away(cluster, client, name, tmp_pat
     assert client.offer(name, 0, [b"refused"])[0] == epoch_end(client, name).error == NOT_LEADER
     offsets = client.call(OFFSET_FETCH, 1, group=name, topics=[{"name": name, "partitions": [0]}])
     assert offsets.topics[0].partitions[0].error == LOADING
+    classic, member = Member(client, f"{name}-a", name), ConsumerMember(client, name, name, "m")
+    classic.join_alone()
+    member.poll()
+    assert (classic.commit(1), member.commit(1)) == (ILLEGAL_GENERATION, UNKNOWN_MEMBER)
     assert f"unfinished restore, such as '{name}'" in str(cluster.http(1, "/api/warren/problems"))
     assert "Resuming" in restore(cluster, name, tmp_path)
     assert [one.value for one in client.read(name, 0, 0)] == [b"saved"]
