@@ -124,8 +124,10 @@ Outcome<std::optional<CopiedBatch>> CommittedBatches::next() {
       return fault("the batch at offset {} is damaged", position_);
     const auto end = static_cast<std::uint64_t>(head->base_offset + head->last_offset_delta + 1);
     const std::uint64_t from = std::exchange(position_, std::max(position_, end));
-    has_gaps_ |=
-        std::cmp_greater(head->base_offset, from) || head->records <= head->last_offset_delta;
+    // A Warren ends a gap with a marker that has no time, and that may replace a tombstone.
+    has_gaps_ |= (head->is_control() && head->max_timestamp_ms == 0) ||
+                 std::cmp_greater(head->base_offset, from) ||
+                 head->records <= head->last_offset_delta;
     if (!is_committed_data(*head, batch) || head->records == 0 || end <= from) continue;
     Outcome<CopiedBatch> copy = storable_batch(batch, *head, from, before_large_);
     if (!copy) return fault("the batch at offset {}: {}", head->base_offset, copy.error());

@@ -40,7 +40,7 @@ class CommittedBatches {
   Outcome<std::optional<CopiedBatch>> next();
   // The offset behind all that next() has returned or omitted.
   std::uint64_t position() const { return position_; }
-  // True if compaction has removed some of the offsets so far.
+  // True if compaction may have removed offsets so far. A Warren also omits aborted batches.
   bool has_gaps() const { return has_gaps_; }
 
  private:
