@@ -5,22 +5,17 @@ namespace warren::ctl::backup {
 namespace {
 
 constexpr std::chrono::seconds cleaner_renewal_interval{2}, cleaner_renewal_timeout{5};
-constexpr char trim_pause_path[] = "/api/warren/backup/trims";
 
 }  // namespace
 
 CleanerPause::~CleanerPause() {
   stop_.set_value();
   if (renewer_.joinable()) renewer_.join();
-  if (scope_ == Scope::only_trims)
-    (void)ask(options_.target, {"DELETE", trim_pause_path, ""}, cleaner_renewal_timeout);
 }
 
 Checked<> CleanerPause::begin(Scope scope) {
-  scope_ = scope;
-  const char* path = scope == Scope::only_trims ? trim_pause_path
-                     : scope == Scope::all      ? "/api/warren/backup/cleaner"
-                                                : "/api/warren/backup/cleaner?only_regrouping=true";
+  const char* path = scope == Scope::all ? "/api/warren/backup/cleaner"
+                                         : "/api/warren/backup/cleaner?only_regrouping=true";
   if (auto reply = call_node(options_, {"PUT", path, ""}); !reply)
     return std::unexpected(reply.error());
   renewer_ = std::thread([this, path, stopped = stop_.get_future()] {

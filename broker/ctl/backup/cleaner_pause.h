@@ -3,7 +3,6 @@
 // end if the cluster is unavailable, so the caller must check afterwards that nothing was cleaned.
 #pragma once
 
-#include <cstdint>
 #include <future>
 #include <thread>
 
@@ -16,13 +15,11 @@ class CleanerPause {
   explicit CleanerPause(const Options& options) : options_(options) {}
   ~CleanerPause();
 
-  // `only_trims` pauses Kafka's DeleteRecords instead, and ends with this object.
-  enum class Scope : std::uint8_t { all, only_regrouping, only_trims };
+  enum class Scope : bool { all, only_regrouping };
   Checked<> begin(Scope scope);  // REQUIRES: it is called once
 
  private:
   const Options& options_;
-  Scope scope_ = Scope::all;
   std::promise<void> stop_;
   std::thread renewer_;
 };

@@ -3,17 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <thread>
 
 #include "broker/ctl/format.h"
 
 namespace warren::ctl::backup {
-
-namespace {
-
-constexpr std::chrono::milliseconds marker_poll_period{5};
-
-}  // namespace
 
 Checked<Reply> CommitHold::hold(const std::string& group,
                                 std::chrono::milliseconds duration) const {
@@ -22,14 +15,11 @@ Checked<Reply> CommitHold::hold(const std::string& group,
 }
 
 Checked<> CommitHold::begin(const std::string& group) {
-  for (;; std::this_thread::sleep_for(marker_poll_period)) {
-    const auto reply = hold(group, duration_);
-    if (!reply) return std::unexpected(reply.error());
-    commits_[group] = integer_at(reply->body, "commits");
-    if (at(reply->body, "has_all_markers") == true) return {};
-    if (Clock::now() >= deadline_) break;
-  }
-  has_all_markers_ = false;
+  lacking_markers_.erase(group);
+  const auto reply = hold(group, duration_);
+  if (!reply) return std::unexpected(reply.error());
+  commits_[group] = integer_at(reply->body, "commits");
+  if (at(reply->body, "has_all_markers") != true) lacking_markers_.insert(group);
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "broker/ctl/backup/cluster_api.h"
@@ -14,14 +15,14 @@ namespace warren::ctl::backup {
 class CommitHold {
  public:
   CommitHold(const Options& options, std::chrono::milliseconds duration)
-      : options_(options), duration_(duration), deadline_(Clock::now() + duration) {}
+      : options_(options), duration_(duration) {}
 
-  // Waits, within the duration, until the group's decided commits have all their markers.
+  // Also renews the hold, and asks again whether the group's commits have all their markers.
   Checked<> begin(const std::string& group);
   Checked<> end(const std::string& group);
 
   bool has_seen_commits() const;  // since the cluster was created
-  bool has_all_markers() const { return has_all_markers_; }
+  bool has_all_markers() const { return lacking_markers_.empty(); }
   // True if no group has decided a commit between begin() and end().
   bool has_lasted() const { return has_lasted_; }
 
@@ -30,9 +31,9 @@ class CommitHold {
 
   const Options& options_;
   const std::chrono::milliseconds duration_;
-  const Clock::time_point deadline_;
   std::map<std::string, std::int64_t> commits_;  // by group
-  bool has_all_markers_ = true, has_lasted_ = true;
+  std::set<std::string> lacking_markers_;        // groups
+  bool has_lasted_ = true;
 };
 
 }  // namespace warren::ctl::backup

@@ -29,6 +29,7 @@ constexpr std::chrono::milliseconds finishing_time{200};
 // Well below the 10 seconds after which a transaction of Kafka Streams times out. Each further
 // attempt gets this much more.
 constexpr std::chrono::seconds commit_hold_step{3};
+constexpr std::chrono::milliseconds marker_poll_period{5};
 constexpr int max_commit_holds = 6;
 
 // A restore leaves the messages of these queues alone.
@@ -60,6 +61,7 @@ class BackupRun {
     has_queues_ = true;
     if (done) done = list_and_copy(What::streams);
     if (done) done = check_cleaner();
+    if (done) done = check_trims();
     cleaner_pause_.reset();
     trim_pause_.reset();
     if (done) done = write_indexes("streams");
@@ -190,27 +192,32 @@ class BackupRun {
     return writer;
   }
 
-  Checked<> begin_hold(CommitHold& hold) {
-    Checked<> done =
-        for_each_group([&](GroupCopier& one) { return hold.begin(one.reader().name()); });
+  // All holds are renewed together, so that none expires while another group lacks markers.
+  Checked<> begin_hold(CommitHold& hold, std::chrono::seconds marker_timeout) {
+    const auto begin = [&](GroupCopier& one) { return hold.begin(one.reader().name()); };
+    Checked<> done = for_each_group(begin);
+    const Clock::time_point deadline = Clock::now() + marker_timeout;
+    while (done && !hold.has_all_markers() && Clock::now() < deadline) {
+      std::this_thread::sleep_for(marker_poll_period);
+      done = for_each_group(begin);
+    }
     // After its next commit, Kafka Streams would delete records that the saved offsets precede.
     if (done && hold.has_seen_commits() && !trim_pause_)
-      done = trim_pause_.emplace(options_).begin(CleanerPause::Scope::only_trims);
+      done = trim_pause_.emplace(options_, TransferPause::Scope::trims).begin();
     return done ? find_groups() : done;
   }
 
   Checked<FileWriter> cut_between_commits() {
     for (int attempt = 1; attempt <= max_commit_holds; ++attempt) {
       CommitHold hold(options_, attempt * commit_hold_step);
-      Checked<> done = begin_hold(hold);
+      Checked<> done = begin_hold(hold, attempt * commit_hold_step);
       if (!done) return std::unexpected(done.error());
       auto writer = read_cut();
       if (!writer) return writer;
       done = for_each_group([&](GroupCopier& one) { return hold.end(one.reader().name()); });
       if (!done) return std::unexpected(done.error());
       // An unavailable group gets no markers, and makes the backup incomplete in any case.
-      if (!unavailable_.empty() && !hold.has_all_markers()) return writer;
-      if (hold.has_lasted() && hold.has_all_markers()) return writer;
+      if (hold.has_lasted() && (hold.has_all_markers() || !unavailable_.empty())) return writer;
       say(options_, "Kafka's transactions did not pause: trying again");
     }
     return failure(
@@ -255,6 +262,17 @@ class BackupRun {
       return failure(fmt::format(
           "a stream in group {} was rewritten while it was copied: run the backup again", name));
     });
+  }
+
+  Checked<> check_trims() const {
+    if (!trim_pause_) return {};
+    const Checked<bool> has_lasted = trim_pause_->has_lasted();
+    if (!has_lasted) return std::unexpected(has_lasted.error());
+    if (*has_lasted) return {};
+    return failure(
+        "the pause of Kafka's DeleteRecords has expired, so records may be missing: run the backup "
+        "again",
+        exit_unavailable);
   }
 
   Checked<> list_and_copy(What what) {
@@ -335,8 +353,8 @@ class BackupRun {
   BackupWriter writer_;
   std::map<std::string, GroupCopier> groups_;
   std::map<std::string, Unavailable> unavailable_;  // groups
-  std::optional<TransferPause> pause_;
-  std::optional<CleanerPause> cleaner_pause_, trim_pause_;
+  std::optional<TransferPause> pause_, trim_pause_;
+  std::optional<CleanerPause> cleaner_pause_;
   bool has_transactions_ = false;
   bool has_cleaner_ = false, has_compacted_topics_ = false, has_regrouping_ = false;
   std::map<std::string, EntryIndex> paused_at_;  // by group: the last entry seen during the pause

@@ -8,8 +8,10 @@ constexpr std::chrono::seconds renewal_interval{2}, renewal_timeout{5};
 
 }  // namespace
 
-TransferPause::TransferPause(const Options& options)
-    : options_(options), path_("/api/warren/backup/pause/" + std::to_string(random_number())) {}
+TransferPause::TransferPause(const Options& options, Scope scope)
+    : options_(options),
+      path_((scope == Scope::trims ? "/api/warren/backup/trims/" : "/api/warren/backup/pause/") +
+            std::to_string(random_number())) {}
 
 TransferPause::~TransferPause() {
   stop_.set_value();

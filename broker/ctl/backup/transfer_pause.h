@@ -12,7 +12,9 @@ namespace warren::ctl::backup {
 
 class TransferPause {
  public:
-  explicit TransferPause(const Options& options);
+  // `trims` pauses Kafka's DeleteRecords instead. It has only begin() and has_lasted().
+  enum class Scope : bool { transfers, trims };
+  explicit TransferPause(const Options& options, Scope scope = Scope::transfers);
   ~TransferPause();
 
   // Both wait while another backup has paused transfers. REQUIRES: each is called once.

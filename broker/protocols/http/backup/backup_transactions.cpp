@@ -4,6 +4,8 @@
 
 #include <array>
 #include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -74,16 +76,27 @@ awaitable<Response> hold_commits(Context& context, Request request) {
       200, boost::json::object{{"commits", outcome.value}, {"has_all_markers", has_all_markers}}};
 }
 
-// PUT begins or renews it.
+// The parameter has a member for each backup's token. POST adds it, and DELETE removes it. PUT
+// renews the pause, and succeeds only if that has lasted without a break since the POST.
 awaitable<Response> change_trim_pause(Context& context, Request request) {
   if (auto refused = refuse_backup_of_transactions(context)) co_return *std::move(refused);
+  const auto now = context.catalog();
+  const catalog::ParameterInfo* pause =
+      now->parameters().find({"", catalog::internal_component, catalog::trim_pause_parameter});
+  const std::string before = pause != nullptr ? pause->value : "", token = request.at("token");
+  boost::json::value value = json_util::parsed(before);
+  boost::json::object& tokens = value.is_object() ? value.get_object() : value.emplace_object();
+  if (tokens.erase(token) == 0 && request.method != "POST") co_return not_found();
+  if (request.method != "DELETE") tokens[token] = now->index().value;
   catalog::Command command =
       catalog::PutParameter{"", catalog::internal_component, catalog::trim_pause_parameter,
-                            std::to_string(context.catalog()->index().value)};
-  if (request.method == "DELETE")
+                            boost::json::serialize(tokens), before};
+  if (tokens.empty())
     command =
         catalog::DeleteParameter{"", catalog::internal_component, catalog::trim_pause_parameter};
-  co_return co_await answer_change(context, request, std::move(command));
+  Response response = co_await answer_change(context, request, std::move(command));
+  if (response.status == 400) response.status = 503;  // the value has changed meanwhile
+  co_return response;
 }
 
 // Aborts the undecided transactions that write to the topic. It answers with 503 until they and the
@@ -118,8 +131,9 @@ awaitable<Response> end_transactions_of_topic(Context& context, Request request)
 std::span<const Route> backup_transaction_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"PUT", "warren/backup/commits/:group", hold_commits, Access::administrator},
-      {"PUT", "warren/backup/trims", change_trim_pause, Access::administrator},
-      {"DELETE", "warren/backup/trims", change_trim_pause, Access::administrator},
+      {"POST", "warren/backup/trims/:token", change_trim_pause, Access::administrator},
+      {"PUT", "warren/backup/trims/:token", change_trim_pause, Access::administrator},
+      {"DELETE", "warren/backup/trims/:token", change_trim_pause, Access::administrator},
       {"DELETE", "warren/backup/restore/topics/:vhost/:id/transactions", end_transactions_of_topic,
        Access::administrator},
   });
