@@ -14,13 +14,17 @@ from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 from house import Place
 from kafka_client import KafkaClient, one_partition
 from kafka_cluster import KafkaCluster
-from kafka_move_test import DELETE_RECORDS, DELETE_TOPICS, new_vhost
+from kafka_move_test import DELETE_RECORDS, DELETE_TOPICS, copy_and_kill, move, new_vhost
+from kafka_peer import Record
 from kafka_transactions import TransactionalProducer, visible_values
 from management_proxy import proxy_to
 from warren_cluster import CTL, HTTP_OFFSET, wait_until
 
-SETTINGS = ["kafka.advertised_host=127.0.0.1", "kafka.group_initial_rebalance_delay=0"]
-TIMED_OUT, UNKNOWN_PRODUCER, FENCED, INCOMPLETE = 7, 49, 90, 65
+SETTINGS = ["kafka.advertised_host=127.0.0.1", "kafka.group_initial_rebalance_delay=0",
+            "warren.cleaner_interval_ms=50", "warren.cleaner_min_age_ms=0"]
+COMPACTED = {"cleanup.policy": "compact", "delete.retention.ms": "0",
+             "min.cleanable.dirty.ratio": "0"}
+TIMED_OUT, UNKNOWN_PRODUCER, FENCED, INCOMPLETE, UNAVAILABLE = 7, 49, 90, 65, 69
 
 
 # A backup of the shared cluster would copy the topics of all other tests, and pause their cleaner.
@@ -94,6 +98,11 @@ def expect(side, *values, topic="out"):
     assert read() == [list(values)] * 2
 
 
+def try_trim(side, offset=0):
+    reply = side.client.call(DELETE_RECORDS, 1, topics=one_partition("in", 0, offset=offset))
+    return reply.topics[0].partitions[0].error
+
+
 def settings_of(side):
     return {"bootstrap.servers": side.cluster.bootstrap_servers(), "sasl.mechanism": "PLAIN",
             "security.protocol": "SASL_PLAINTEXT", "sasl.username": f"{side.vhost}:guest",
@@ -120,19 +129,14 @@ def test_what_commits_after_the_cut_is_aborted_until_the_next_backup(old, new, t
     one.send_offset("group", "in", 0, 2)
     trims = []
 
-    def trim():
-        reply = old.client.call(DELETE_RECORDS, 1, topics=one_partition("in", 0, offset=3))
-        trims.append(reply.topics[0].partitions[0].error)
-
     def continue_after_cut():
         one.commit()
         write(other, b"late", 3).commit()
         write(one, b"last")
-        trim()
+        trims.append(try_trim(old, 3))
 
     assert "complete: 5 messages" in back_up(old, tmp_path, {"/pause/": continue_after_cut})
-    trim()
-    assert trims == [TIMED_OUT, 0]
+    assert [*trims, try_trim(old, 3)] == [TIMED_OUT, 0]
     assert "intact" in ctl(old.cluster.http_address(1), "verify_backup", tmp_path)
     assert "Restored 5 messages" in restore(old, new, tmp_path)
     expect(new, b"behind")
@@ -163,6 +167,35 @@ def test_a_hold_ends_by_itself_and_the_backup_notices(old, new, tmp_path):
     expect(new, b"first", b"held")
     for body in ({}, {"hold_ms": -1}, {"hold_ms": 2**32}):
         assert old.api.ask("PUT", "warren/backup/commits/1", body).status == 400
+
+
+def test_a_backup_does_not_end_the_pause_of_another(old, tmp_path):
+    write(TransactionalProducer(old.client, "one"), b"first").commit()
+    trims = []
+
+    def overtake():
+        back_up(old, tmp_path / "second")
+        trims.append(try_trim(old))
+
+    back_up(old, tmp_path / "first", {"/pause/": overtake})
+    assert [*trims, try_trim(old)] == [TIMED_OUT, 0]
+
+
+def test_a_restored_compacted_topic_is_cleaned_and_saved_again(old, new, tmp_path):
+    old.client.create_topic("keys", 1, COMPACTED)
+    one, other = (TransactionalProducer(old.client, name) for name in ("one", "other"))
+    old.client.produce("keys", 0, [Record(b"kept", b"a"), Record(b"replaced", b"b")])
+    one.send("keys", 0, [Record(None, b"a")])
+    other.send("keys", 0, [Record(b"new", b"b")])
+    other.commit()
+    back_up(old, tmp_path / "first", {"/pause/": one.commit})
+    restore(old, new, tmp_path / "first")
+    wait_until(lambda: visible_values(new.client, "keys") == [b"kept", b"new"])
+    back_up(new, tmp_path / "second")
+    with new_vhost(old.cluster) as last:
+        restore(new, last, tmp_path / "second")
+        assert [(record.offset(), record.value()) for record in read_to_end(last, "keys", -2)] == [
+            (0, b"kept"), (3, b"new")]
 
 
 def test_an_application_resumes_with_exact_results(old, new, tmp_path):
@@ -266,6 +299,23 @@ def test_a_migration_copies_only_committed_records(old, second, scheme, tries_ea
             (0, b"first"), (3, b"behind"), (6, b"new")]
 
 
+@pytest.mark.slow
+def test_a_migration_tells_aborted_tombstones_from_missed_ones(old, new):
+    for topic in ("aborted", "missed"):
+        old.client.create_topic(topic, 1, COMPACTED)
+        old.client.produce(topic, 0, [Record(b"value", b"key")])
+    copy_and_kill(old, new)
+    producer = TransactionalProducer(old.client, "one")
+    producer.send("aborted", 0, [Record(None, b"key")])
+    producer.abort()
+    old.client.produce("missed", 0, [Record(None, b"key")])
+    producer.send("missed", 0, [Record(b"open", b"other")])
+    wait_until(lambda: visible_values(old.client, "missed") == [])
+    output = move(old, new, status=INCOMPLETE)
+    assert "'missed' is not migrated: Kafka has removed 1 keys" in output
+    assert "'aborted' is not migrated" not in output
+
+
 def test_a_forced_recovery_leaves_no_transaction_open():
     """Each group has one replica, so some transactions lose their coordinator."""
     names, partitions = [f"id-{number}" for number in range(8)], range(4)
@@ -333,11 +383,31 @@ def test_a_lost_commit_marker_is_written_again(tmp_path):
 
 
 @pytest.mark.slow
-def test_an_abandoned_pause_of_trims_ends(old):
-    def trim():
-        reply = old.client.call(DELETE_RECORDS, 1, topics=one_partition("in", 0, offset=0))
-        return reply.topics[0].partitions[0].error
+def test_a_backup_fails_if_its_pause_of_trims_expires(old, tmp_path):
+    write(TransactionalProducer(old.client, "one"), b"first").commit()
+    requests, expired = itertools.count(), threading.Event()
 
-    old.api.do("PUT", "warren/backup/trims")
-    assert trim() == TIMED_OUT
-    wait_until(lambda: trim() == 0)
+    def admits(path):
+        if "/pause/" in path and not expired.is_set():
+            wait_until(lambda: try_trim(old) == 0)
+            expired.set()
+        return "/trims" not in path or next(requests) == 0 or expired.is_set()
+
+    with proxy_to(old.cluster.http_address(1), admits) as node:
+        assert "DeleteRecords has expired" in ctl(node, "backup", tmp_path, code=UNAVAILABLE)
+
+
+@pytest.mark.slow
+def test_a_cut_survives_the_loss_of_a_leader(new, tmp_path):
+    with KafkaCluster(nodes=3, settings=SETTINGS) as three, new_vhost(three) as old:
+        old.client.create_topic("out", 2)
+        producers = [TransactionalProducer(old.client, f"id-{number}") for number in range(6)]
+        write(producers[0], b"first").commit()
+        for producer in producers:
+            write(producer, b"late")
+        leader = max(three.leader_of("out-0"), three.leader_of("out-1"), 2)
+        back_up(old, tmp_path, {"/trims": lambda: three.kill(leader),
+                                "/pause/": lambda: [one.commit() for one in producers]})
+        expect(old, b"first", *[b"late"] * len(producers))
+    restore(old, new, tmp_path)
+    expect(new, b"first")
