@@ -308,7 +308,7 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
     machine_.touch(touch.session, touch.queue, applied.queues);
   apply_early_facts(*entry, machine_, applied.queues);
   machine_.release_due(stamp_, applied.queues);
-  machine_.resume_aborts(index, applied.queues);
+  machine_.streams().aborts().resume(index, applied.queues);
   auto contents = std::make_shared<EntryContents>();
   contents->term = term;
   contents->bytes = raft::uncompressed_size(*data);

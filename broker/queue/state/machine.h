@@ -111,16 +111,9 @@ class Machine {
   // See merge_deduplication_slice(). Outcomes: queue_gone, or rejected if it is malformed.
   Outcome restore_deduplication(QueueId id, std::string_view slice, const TimeShift& shift);
   Outcome apply(const ProducerCommand& command) { return command.apply(state_->queues); }
-  // See StreamLog::trim() and StreamLog::restore_bounds().
-  Outcome apply(const StreamTrim& trim) { return state_->streams.trim(trim); }
-  Outcome restore_bounds(QueueId id, Ordinal start, Ordinal end) {
-    return state_->streams.restore_bounds(id, start, end);
-  }
   Outcome apply(const log::TransactionOpening& opening);
-  // See StreamAborts. REQUIRES: called once for each entry.
-  void resume_aborts(EntryIndex entry, Effects& effects) {
-    state_->streams.aborts().resume(entry, effects);
-  }
+  // For trims, restored bounds and the steps of aborts.
+  StreamLog& streams() { return state_->streams; }
   // See StreamCleaning.
   Outcome clean(const Cleaning& cleaning, Effects& effects) {
     return state_->cleaning.apply(cleaning, effects);
@@ -182,7 +175,7 @@ class Machine {
   bool names_entry(EntryIndex entry) const { return live_entries().references(entry) != 0; }
   // A leader whose catalog is older than this must not apply its policies.
   CatalogIndex policies_at() const { return state_->policies_at; }
-  // When release_due() or resume_aborts() next has work.
+  // When release_due() or StreamAborts::resume() next has work.
   std::optional<Stamp> next_due() const;
   bool has_stream_timers() const { return state_->streams.has_timers(); }
   std::size_t memory_bytes() const;

@@ -40,7 +40,7 @@ PartType StreamBoundsPart::type() {
 
 queue::Outcome StreamBoundsPart::apply(const queue::PartCommand& command, const PartContext&) {
   const auto trim = queue::StreamTrim::decode(command.payload);
-  return trim ? machine_.apply(*trim) : queue::Outcome{queue::OutcomeCode::rejected};
+  return trim ? machine_.streams().trim(*trim) : queue::Outcome{queue::OutcomeCode::rejected};
 }
 
 PartBackupPage StreamBoundsPart::back_up(std::string_view cursor) const {
@@ -68,7 +68,7 @@ queue::Outcome StreamBoundsPart::restore_backup(QueueId id, std::string_view byt
   const Ordinal start(in.varint());
   const Ordinal end(in.varint());
   if (!in.ok() || !in.at_end() || start > end) return {queue::OutcomeCode::rejected};
-  return machine_.restore_bounds(id, start, end);
+  return machine_.streams().restore_bounds(id, start, end);
 }
 
 }  // namespace warren::queue_group
