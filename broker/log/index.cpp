@@ -58,43 +58,43 @@ void Index::take_page(std::size_t at, RowList& rows) {
 
 void Index::replace(std::span<const RowChange> changes, EntryIndex revision) {
   if (!changes.empty() && !head_.empty() && changes.front().offset < head_.back().end())
-    head_ = with_changes(head_, changes);
+    change_rows(head_, changes);
   while (!changes.empty()) {
     const auto page = page_after(changes.front().offset);
     if (page == pages_.end()) break;
     replace_page(static_cast<std::size_t>(page - pages_.begin()), changes, revision);
   }
-  if (!changes.empty()) tail_ = with_changes(tail_, changes);
+  if (!changes.empty()) change_rows(tail_, changes);
   CHECK(changes.empty() && !tail_.empty(), "stream {}: a change does not fit its index", stream_);
   refill_head();
 }
 
-RowList Index::with_changes(const RowList& rows, std::span<const RowChange>& changes) {
-  RowList changed;
+// An abort usually changes only the last few rows, so the blocks before them are not packed again.
+void Index::change_rows(RowList& list, std::span<const RowChange>& changes) {
+  const RowList rows = list.split_off(changes.front().offset);
   rows.for_each(Ordinal(), [&](const Row& row) {
     if (changes.empty() || changes.front().offset != row.offset) {
-      changed.push_back(row);
+      list.push_back(row);
       return true;
     }
     totals_ -= RowTotals::of(row);
     if (const std::optional<Row>& replacement = changes.front().replacement) {
       totals_ += RowTotals::of(*replacement);
-      changed.push_back(*replacement);
+      list.push_back(*replacement);
     }
     changes = changes.subspan(1);
     return true;
   });
   CHECK(changes.empty() || changes.front().offset >= rows.back().end(),
         "stream {} has no row at offset {}", stream_, changes.front().offset);
-  return changed;
 }
 
 // Joining keeps the pages at least half full on average, which bounds the memory of the summaries
 // and the number of pages that one command changes.
 void Index::replace_page(std::size_t at, std::span<const RowChange>& changes, EntryIndex revision) {
-  RowList old_rows;
-  take_page(at, old_rows);
-  RowList rows = with_changes(old_rows, changes);
+  RowList rows;
+  take_page(at, rows);
+  change_rows(rows, changes);
   if (rows.empty()) return;
   const auto fits = [&](std::size_t neighbour) {
     return pages_[neighbour]->summary.totals.rows + rows.size() <= store_->page_rows();

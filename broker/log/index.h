@@ -92,7 +92,7 @@ class Index {
   Pages::const_iterator page_after(Ordinal offset) const;
   void refill_head();
   // These two remove the changes that they have applied from the span.
-  RowList with_changes(const RowList& rows, std::span<const RowChange>& changes);
+  void change_rows(RowList& list, std::span<const RowChange>& changes);
   void replace_page(std::size_t at, std::span<const RowChange>& changes, EntryIndex revision);
   // Removes the page, and appends its rows to `rows`.
   void take_page(std::size_t at, RowList& rows);

@@ -6,6 +6,7 @@
 #include "broker/log/row_list.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "broker/base/check.h"
@@ -142,10 +143,33 @@ void RowList::pop_front() {
     front_ = block_start;
     front_bytes_ = 0;
   }
+  advance_front();
+}
+
+void RowList::advance_front() {
   const std::string_view rows = blocks_.front().rows;
   ByteReader in(rows.substr(front_bytes_));
   CHECK(unpack_row(in, front_), "the row after offset {} is malformed", front_.offset);
   front_bytes_ = rows.size() - in.remaining();
+}
+
+RowList RowList::split_off(Ordinal offset) {
+  const std::size_t at = block_after(offset);
+  if (at == 0) return std::exchange(*this, {});
+  RowList rest;
+  if (at == blocks_.size()) return rest;
+  std::move(blocks_.begin() + static_cast<std::ptrdiff_t>(at), blocks_.end(),
+            std::back_inserter(rest.blocks_));
+  blocks_.resize(at);
+  rest.back_ = back_;
+  rest.back_rows_ = std::exchange(back_rows_, block_rows);
+  rest.size_ = ((rest.blocks_.size() - 1) * block_rows) + rest.back_rows_;
+  size_ -= rest.size_;
+  rest.front_ = back_ = block_start;
+  rest.advance_front();
+  for (ByteReader in(blocks_.back().rows); !in.at_end();)
+    CHECK(unpack_row(in, back_), "the row after offset {} is malformed", back_.offset);
+  return rest;
 }
 
 std::size_t RowList::block_after(Ordinal offset) const {

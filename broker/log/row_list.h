@@ -49,6 +49,8 @@ class RowList {
   // REQUIRES: `row` has records, and begins at or after the end of back().
   void push_back(const Row& row);
   void pop_front();  // REQUIRES: not empty
+  // Removes and returns the rows that end after `offset`, and those that share a block with them.
+  RowList split_off(Ordinal offset);
 
   template <typename Visit>
   bool for_each(Ordinal from, Visit&& visit) const {
@@ -79,6 +81,7 @@ class RowList {
 
   // The first block that has a row which ends after `offset`.
   std::size_t block_after(Ordinal offset) const;
+  void advance_front();  // within the first block
 
   std::vector<Block> blocks_;
   std::uint64_t size_ = 0;

@@ -158,12 +158,13 @@ TEST(LogIndex, AgreesWithAPlainListAcrossSnapshotsAndRestarts) {
 }
 
 TEST(LogIndex, AgreesWithAPlainListWhileRowsAreReplacedAndRemoved) {
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 14; ++seed) {
     SCOPED_TRACE(seed);
-    IndexAndModel both(seed % 4 == 0 ? 100 : seed, seed);
+    const bool has_many_blocks = seed > 12;
+    IndexAndModel both(has_many_blocks ? 200 : seed % 4 == 0 ? 100 : seed, seed);
     both.push();
     for (int step = 0; step < 80; ++step) {
-      for (std::uint64_t left = both.draw(25); left > 0; --left)
+      for (std::uint64_t left = both.draw(has_many_blocks ? 250 : 25); left > 0; --left)
         both.push();
       for (std::uint64_t left = both.draw(4); left > 0 && both.model.size() > 1; --left)
         both.pop();
@@ -175,6 +176,23 @@ TEST(LogIndex, AgreesWithAPlainListWhileRowsAreReplacedAndRemoved) {
     }
     both.write_snapshot();
     EXPECT_EQ(both.disk.size(), both.index.pages().size());
+  }
+}
+
+TEST(LogIndex, AListCanBeSplitAtEveryOffsetAndJoinedAgain) {
+  RowList whole;
+  for (std::uint32_t i = 0; i < 200; ++i)
+    whole.push_back({Ordinal(i), 1, {EntryIndex(5), Slot(i)}, i % 3});
+  whole.pop_front();
+  for (std::uint64_t offset = 0; offset <= 200; ++offset) {
+    RowList list = whole;
+    RowList rest = list.split_off(Ordinal(offset));
+    EXPECT_TRUE(list.empty() || list.back().end() <= Ordinal(offset));
+    EXPECT_LT(rest.size(), 200 - offset + 64);
+    for (; !rest.empty(); rest.pop_front())
+      list.push_back(rest.front());
+    ASSERT_EQ(list.size(), whole.size());
+    ASSERT_EQ(list.encode(), whole.encode()) << offset;
   }
 }
 
