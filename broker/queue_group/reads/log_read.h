@@ -12,7 +12,7 @@
 
 namespace warren::queue_group {
 
-// What a reader sees of Kafka's transactions. The stable offset is where the oldest open one
+// What a reader sees of transactions. The stable offset is where the oldest open one
 // begins, or else the stream's end. The numbers are sent between nodes.
 enum class Isolation : std::uint8_t {
   committed = 0,  // it stops at the stable offset, and aborted rows and markers are gaps
