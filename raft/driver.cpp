@@ -248,8 +248,12 @@ void Driver::deliver(GroupId id, Ready& ready) {
 }
 
 ProposeResult Driver::propose(GroupId group, std::shared_ptr<const std::string> data) {
-  Raft* raft = touch(group);
-  return raft == nullptr ? ProposeResult{} : raft->propose(std::move(data));
+  Group* found = find(group);
+  if (found == nullptr) return {};
+  const ProposeResult result = found->raft->propose(std::move(data));
+  // Callers repeat a refused proposal in each turn, so it must not cause another one.
+  if (result.outcome == ProposeOutcome::proposed) dirty_.insert(group);
+  return result;
 }
 
 ProposeResult Driver::propose_configuration(GroupId group, const Configuration& configuration) {

@@ -96,6 +96,13 @@ TEST_F(DriverTest, OneTurnIsOneSendForEachPeersNode) {
   EXPECT_TRUE(sends_[0].bulk.empty());
 }
 
+TEST_F(DriverTest, RefusedProposalCausesNoTurn) {
+  create(1, 3);
+  settle();
+  EXPECT_EQ(driver_.propose(GroupId(1), nullptr).outcome, ProposeOutcome::not_leader);
+  EXPECT_TRUE(driver_.idle());
+}
+
 // Leads groups 1 and 2, which have just sent their heartbeats, and follows node 2 in group 3.
 class RestingDriverTest : public DriverTest {
  protected:
