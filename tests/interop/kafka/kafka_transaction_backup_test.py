@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import re
 import shutil
+import signal
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -14,7 +15,7 @@ from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 from house import Place
 from kafka_client import KafkaClient, one_partition
 from kafka_cluster import KafkaCluster
-from kafka_move_test import DELETE_RECORDS, DELETE_TOPICS, copy_and_kill, move, new_vhost
+from kafka_move_test import DELETE_RECORDS, DELETE_TOPICS, new_vhost, start_move
 from kafka_peer import Record
 from kafka_transactions import TransactionalProducer, visible_values
 from management_proxy import proxy_to
@@ -304,16 +305,19 @@ def test_a_migration_tells_aborted_tombstones_from_missed_ones(old, new):
     for topic in ("aborted", "missed"):
         old.client.create_topic(topic, 1, COMPACTED)
         old.client.produce(topic, 0, [Record(b"value", b"key")])
-    copy_and_kill(old, new)
     producer = TransactionalProducer(old.client, "one")
-    producer.send("aborted", 0, [Record(None, b"key")])
-    producer.abort()
-    old.client.produce("missed", 0, [Record(None, b"key")])
-    producer.send("missed", 0, [Record(b"open", b"other")])
-    wait_until(lambda: visible_values(old.client, "missed") == [])
-    output = move(old, new, status=INCOMPLETE)
-    assert "'missed' is not migrated: Kafka has removed 1 keys" in output
-    assert "'aborted' is not migrated" not in output
+    # A second run would compare the keys even without a gap.
+    with start_move(old, new, "--grace", "3600") as command:
+        command.says("caught up")
+        command.process.send_signal(signal.SIGSTOP)
+        producer.send("aborted", 0, [Record(None, b"key")])
+        producer.abort()
+        old.client.produce("missed", 0, [Record(None, b"key")])
+        producer.send("missed", 0, [Record(b"open", b"other")])
+        wait_until(lambda: visible_values(old.client, "missed") == [])
+        command.process.send_signal(signal.SIGCONT)
+        command.says("'missed' is not migrated: Kafka has removed 1 keys", timing.HANG_S)
+    assert "'aborted' is not migrated" not in command.output
 
 
 def test_a_forced_recovery_leaves_no_transaction_open():
@@ -405,8 +409,8 @@ def test_a_cut_survives_the_loss_of_a_leader(new, tmp_path):
         write(producers[0], b"first").commit()
         for producer in producers:
             write(producer, b"late")
-        leader = max(three.leader_of("out-0"), three.leader_of("out-1"), 2)
-        back_up(old, tmp_path, {"/trims": lambda: three.kill(leader),
+        three.wait_for_preferred_leaders()
+        back_up(old, tmp_path, {"/trims": lambda: three.kill(2),
                                 "/pause/": lambda: [one.commit() for one in producers]})
         expect(old, b"first", *[b"late"] * len(producers))
     restore(old, new, tmp_path)
