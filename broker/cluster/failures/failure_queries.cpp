@@ -44,6 +44,7 @@ bool can_be_saved(Lane& lane, GroupId id) {
   if (replica == nullptr) return false;
   const queue::Machine& machine = replica->state().machine();
   return machine.transactions().records().empty() &&
+         machine.sequenced_producers().open_count() == 0 &&
          std::ranges::none_of(machine.copies().all(),
                               [](const auto& copy) { return copy.second.is_complete; });
 }

@@ -11,11 +11,11 @@ SUSPENDED = "The replica of group 1 is suspended"
 CRASHED = "Warren has crashed"
 
 
-def start(fleet, count):
+def start(fleet, count, *settings):
     nodes = fleet.nodes[:count]
     for node in nodes:
         node.start(*fleet.founders(count), "warren.snapshot_after_bytes = 1048576",
-                   server=BUGGY)
+                   *settings, server=BUGGY)
     for node in nodes:
         node.ready()
     nodes[0].fill(2)

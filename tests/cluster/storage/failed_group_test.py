@@ -19,10 +19,14 @@ from injected_bug import (
     start,
     suspend,
 )
+from kafka_client import KafkaClient
+from kafka_cluster import KAFKA_OFFSET
+from kafka_transactions import TransactionalProducer, visible_values
 from management import Management
 from warren_cluster import wait_until
 
 LARGE = "x" * 3_000_000
+UNKNOWN_PRODUCER, FENCED = 49, 90
 
 
 def test_the_other_groups_serve_and_one_corrected_node_repairs_the_rest(fleet):
@@ -89,6 +93,30 @@ def test_a_group_is_saved_given_up_and_restored(fleet, tmp_path):
     three.start(server=BUGGY)
     assert two.ready().bodies("q1").replace(LARGE, "L") == "012L34"
     assert two.bodies("q2") == "012"
+
+
+def test_no_kafka_transaction_commits_without_the_records_of_a_group_that_is_given_up(
+        fleet, tmp_path):
+    address = host, port = fleet.nodes[0].host, fleet.nodes[0].port + KAFKA_OFFSET
+    (node,) = start(fleet, 1, "kafka.enabled = true", f"kafka.advertised_host = {host}",
+                    f"kafka.listeners.tcp.default = {host}:{port}")
+    partitions = range(2 * len(node.rows("list_groups")))
+    with KafkaClient(address) as kafka:
+        kafka.create_topic("orders", len(partitions))
+        producers = [TransactionalProducer(kafka, f"id-{number}") for number in range(4)]
+        for producer in producers:
+            for partition in partitions:
+                producer.send("orders", partition, [b"open"])
+    connection = suspend([node], node)
+    assert "Confirmed messages may be missing" in node.ctl("save_group", 1, tmp_path / "saved")
+    node.ctl("give_up_group", 1, "fleet")
+    del connection
+    node.kill().start().ready()
+    with KafkaClient(address) as kafka:
+        for producer in producers:
+            producer.peer = kafka
+        assert {producer.end(True).error for producer in producers} - {UNKNOWN_PRODUCER} == {FENCED}
+        assert not any(visible_values(kafka, "orders", partition) for partition in partitions)
 
 
 @pytest.mark.slow

@@ -1,7 +1,10 @@
 // The endpoints with which backups and restores respect Kafka's transactions.
 // docs/internals/decisions/0070-transactions-in-backups.md.
+#include "broker/protocols/http/backup/backup_transactions.h"
+
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
@@ -12,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/catalog/arguments.h"
 #include "broker/catalog/backup_parameters.h"
 #include "broker/catalog/failed_groups.h"
 #include "broker/catalog/placement.h"
@@ -44,6 +48,19 @@ queue::PartCommand coordinator_command(const catalog::Snapshot& catalog,
   kafka::TransactionCommand command{{}, std::move(action)};
   command.set_catalog(catalog);
   return {{}, kafka::transaction_part_id, kafka::encode_transaction_command(command)};
+}
+
+awaitable<std::vector<queue::Outcome>> send_to_coordinators(Context& context,
+                                                            kafka::TransactionAction action,
+                                                            GroupId except) {
+  const auto now = context.catalog();
+  GroupWriter writer(context.service());
+  for (GroupId host(catalog::bootstrap_group_count(*now)); host; --host.value)
+    if (host != except && !catalog::has_failure_mark(now->parameters(), host))
+      writer.add(host, coordinator_command(*now, action));
+  std::vector<queue::Outcome> outcomes = co_await writer.commit_with_values();
+  writer.close();
+  co_return outcomes;
 }
 
 // The body has "hold_ms", where 0 ends the hold. A group that is no coordinator has no commits.
@@ -112,12 +129,7 @@ awaitable<Response> end_transactions_of_topic(Context& context, Request request)
   kafka::transaction_action::AbortWriters abort;
   for (const catalog::QueueInfo* stream : topic->streams())
     if (stream != nullptr) abort.streams.push_back(stream->id);
-  GroupWriter writer(context.service());
-  for (GroupId host(catalog::bootstrap_group_count(*now)); host; --host.value)
-    if (!catalog::has_failure_mark(now->parameters(), host))
-      writer.add(host, coordinator_command(*now, abort));
-  const std::vector<queue::Outcome> outcomes = co_await writer.commit_with_values();
-  writer.close();
+  const auto outcomes = co_await send_to_coordinators(context, std::move(abort), GroupId());
   for (const queue::Outcome& outcome : outcomes)
     if (kafka::TransactionOutcome::decode(outcome).error != kafka::ErrorCode::none)
       co_return refusal(
@@ -127,6 +139,21 @@ awaitable<Response> end_transactions_of_topic(Context& context, Request request)
 }
 
 }  // namespace
+
+awaitable<bool> abort_open_transactions(Context& context, GroupId failed) {
+  bool has_streams = false;
+  context.catalog()->visit_queues([&](const catalog::QueueInfo& queue) {
+    has_streams |= !queue.hidden() && catalog::is_stream(queue.arguments);
+  });
+  if (!has_streams || !context.catalog()->allows(kafka::transaction_part_level)) co_return true;
+  const kafka::transaction_action::AbortWriters all{.is_for_all = true};
+  const auto outcomes = co_await send_to_coordinators(context, all, failed);
+  // The failed group takes no markers, so this cannot wait for them.
+  co_return std::ranges::all_of(outcomes, [](const queue::Outcome& outcome) {
+    const kafka::ErrorCode error = kafka::TransactionOutcome::decode(outcome).error;
+    return error == kafka::ErrorCode::none || error == kafka::ErrorCode::concurrent_transactions;
+  });
+}
 
 std::span<const Route> backup_transaction_routes() {
   static constexpr auto routes = std::to_array<Route>({

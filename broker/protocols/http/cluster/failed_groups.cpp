@@ -13,6 +13,7 @@
 #include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/backup/backup.h"
+#include "broker/protocols/http/backup/backup_transactions.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/cluster/members.h"
@@ -87,6 +88,16 @@ awaitable<Response> give_up_failed_group(Context& context, Request request) {
   if (json_util::text_at(*members, "cluster_name") != context.catalog()->cluster_name())
     co_return bad_request("the given name is not the cluster's name: nothing was changed");
   const EntryIndex saved(json_util::count_at(*members, "saved_through").value_or(0));
+  const auto found = co_await await_done<inspect::FailedGroup>(
+      std::bind_front(&NodeControl::examine_group, &context.control, *group));
+  if (!found) co_return refusal(found.error());
+  if (!found->obstacle.empty())
+    co_return bad_request("the group cannot be given up, because " + found->obstacle);
+  // They could otherwise commit without what they have written to this group.
+  if (!co_await abort_open_transactions(context, *group))
+    co_return refusal({ReplyCode::internal_error,
+                       "the group was not given up, because Kafka's open transactions could not be "
+                       "aborted: check that all other groups have a leader"});
   co_return co_await answer_when_done(
       std::bind_front(&NodeControl::give_up_group, &context.control, *group, saved));
 }

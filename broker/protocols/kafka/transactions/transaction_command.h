@@ -145,8 +145,9 @@ struct Resolve {
 // concurrent_transactions until no unfinished transaction has one.
 struct AbortWriters {
   std::vector<QueueId> streams;
+  bool is_for_all = false;  // whatever their participants are
 
-  static void fields(auto& self, auto& io) { io(self.streams); }
+  static void fields(auto& self, auto& io) { io(self.streams, self.is_for_all); }
 };
 
 }  // namespace transaction_action

@@ -39,7 +39,7 @@ TransactionOutcome TransactionTable::apply(const TransactionCommand& command,
   if (const auto* asked = std::get_if<transaction_action::Resolve>(action))
     return {ErrorCode::none, resolve(asked->transaction)};
   if (const auto* writers = std::get_if<transaction_action::AbortWriters>(action))
-    return {abort_writers(writers->streams, context)};
+    return {abort_writers(*writers, context)};
   if (const auto* init = std::get_if<transaction_action::Init>(action)) {
     if (init->unused_id < 0) return {ErrorCode::invalid_request};
     if (const ErrorCode error = create(command.key, context); error != ErrorCode::none)
@@ -151,18 +151,19 @@ TransactionOutcome TransactionTable::hold(std::uint32_t duration_ms, const Conte
 std::uint64_t TransactionTable::resolve(TransactionNumber transaction) const {
   using transaction_action::Resolve;
   if (unfinished_numbers_.contains(transaction)) return Resolve::unfinished;
-  for (const auto& [slot, id] : by_slot_)
-    if (id.last_committed == transaction) return Resolve::committed;
-  return Resolve::gone;
+  return committed_numbers_.contains(transaction) ? Resolve::committed : Resolve::gone;
 }
 
-ErrorCode TransactionTable::abort_writers(std::vector<QueueId> streams, const Context& context) {
-  std::ranges::sort(streams);
-  const auto is_named = [&](QueueId stream) { return std::ranges::binary_search(streams, stream); };
+ErrorCode TransactionTable::abort_writers(transaction_action::AbortWriters abort,
+                                          const Context& context) {
+  std::ranges::sort(abort.streams);
+  const auto is_named = [&](QueueId stream) {
+    return std::ranges::binary_search(abort.streams, stream);
+  };
   ErrorCode error = ErrorCode::none;
   for (const std::uint64_t slot : std::vector(unfinished_.begin(), unfinished_.end())) {
     const TransactionalId& id = by_slot_.at(slot);
-    if (std::ranges::none_of(id.participants.streams, is_named)) continue;
+    if (!abort.is_for_all && std::ranges::none_of(id.participants.streams, is_named)) continue;
     error = ErrorCode::concurrent_transactions;
     if (!id.is_open()) continue;
     begin_change(slot, context).force_abort(context.now);
@@ -188,6 +189,7 @@ TransactionalId& TransactionTable::begin_change(std::uint64_t slot, const Contex
   if (usage->second.id_bytes == 0) by_vhost_.erase(usage);
   bytes_ -= id.id_bytes() + id.participant_bytes();
   unfinished_.erase(slot);
+  committed_numbers_.erase(committed_numbers_.find(id.last_committed));
   unsaved_.insert(slot);
   context.changes.push_back(slot);
   return id;
@@ -199,6 +201,7 @@ void TransactionTable::end_change(std::uint64_t slot) {
   usage.id_bytes += id.id_bytes();
   usage.participant_bytes += id.participant_bytes();
   bytes_ += id.id_bytes() + id.participant_bytes();
+  committed_numbers_.insert(id.last_committed);
   if (id.is_unfinished()) {
     unfinished_.insert(slot);
     unfinished_numbers_.insert(id.transaction);

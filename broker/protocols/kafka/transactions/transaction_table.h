@@ -69,7 +69,7 @@ class TransactionTable {
   void expire(std::uint64_t slot, bool is_vhost_deleted, const Context& context);
   TransactionOutcome hold(std::uint32_t duration_ms, const Context& context);
   std::uint64_t resolve(TransactionNumber transaction) const;
-  ErrorCode abort_writers(std::vector<QueueId> streams, const Context& context);
+  ErrorCode abort_writers(transaction_action::AbortWriters abort, const Context& context);
 
   // An id changes only between these two calls.
   TransactionalId& begin_change(std::uint64_t slot, const Context& context);
@@ -81,7 +81,7 @@ class TransactionTable {
   std::map<std::uint64_t, TransactionalId> by_slot_;
   std::map<TransactionKey, std::uint64_t> slots_;
   std::set<std::uint64_t> unfinished_;
-  std::multiset<TransactionNumber> unfinished_numbers_;
+  std::multiset<TransactionNumber> unfinished_numbers_, committed_numbers_;
   std::map<std::string, Usage> by_vhost_;
   std::size_t bytes_ = 0;
 
