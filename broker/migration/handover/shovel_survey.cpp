@@ -54,11 +54,16 @@ bool hides_backlog(const HandoverContext& context, const SourceShovel& one) {
          one.connections.empty();
 }
 
+bool has_source_exchange(const json::value& value) {
+  const std::string address = text_at(value, "src-address");
+  return member(value, "src-exchange").is_string() || address.starts_with("/exchange") ||
+         address.starts_with("/topic/");
+}
+
 Outcome<> choose_stop_condition(const Api& source, SourceShovel& one) {
   const json::value& value = member(one.row, "value");
   const std::string address = text_at(value, "src-address");
-  const bool reads_exchange = member(value, "src-exchange").is_string() ||
-                              address.starts_with("/exchange") || address.starts_with("/topic/");
+  const bool reads_exchange = has_source_exchange(value);
   const Outcome<json::value> queue = reads_exchange ? json::value() : consumed_queue(source, one);
   if (!queue) return without_value(queue);
   const bool reads_stream =
@@ -116,6 +121,13 @@ std::string shovel_obstacle(const HandoverContext& context, const ShovelListings
   const json::value status = shovel_status(listings.statuses, one.row);
   if (!listings.statuses.is_null() && !is_connected_shovel(status))
     return "it is not running at the source. Run the command again when it is, or delete it";
+  // Only its own connection may inspect that queue, and a shovel whose deliveries are delayed looks
+  // idle.
+  if (!one.from.is_at_source && has_source_exchange(value) && text_at(value, "src-queue").empty())
+    return "its private queue on another broker would be deleted with it, and this command cannot "
+           "see whether it has a backlog. Start it at the destination (in Warren, with warrenctl "
+           "resume_shovel), and delete it at the source when the other broker lists that queue as "
+           "empty";
   if (hides_backlog(context, one) ||
       (one.condition == StopCondition::idle && !count_at(status, "forwarded")))
     return "the source does not report whether it has a backlog, which would be lost with it. "

@@ -197,7 +197,6 @@ def test_shovels_of_each_shape_move_there_and_back(
     old.channel.queue_declare("log", durable=True, arguments={"x-queue-type": "stream"})
     shapes: dict[str, dict[str, str]] = {
         "orders": {"src_uri": remote.uri, "src_queue": "outbox"},
-        "events": {"src_uri": remote.uri, **topic},
         "audit": {"dest_uri": remote.uri, **topic},
         "copies": {"src_uri": old.uri, "dest_uri": old.uri, **topic},
         "records": {"src_queue": "log", "dest_uri": remote.uri}}
@@ -229,7 +228,6 @@ def test_shovels_of_each_shape_move_there_and_back(
         mover.says("Point the clients")
         wait_for_shovels(old, "audit", "copies")
         assert old.bindings("amq.topic") == private_queues
-        remote.publish("amq.topic", "key", *numbers(0, 10))
         old.publish("amq.topic", "key", *numbers(0, 5))
         new.publish("amq.topic", "key", *numbers(5, 10))
         old.publish("", "log", *numbers(0, 10))
@@ -241,7 +239,7 @@ def test_shovels_of_each_shape_move_there_and_back(
     wait_for_shovels(new, "late", *shapes)
     for site in (remote, new):
         site.publish("", "outbox", *numbers(0, 10))
-    for site, queue in ((new, "orders"), (new, "events"), (remote, "audit"), (new, "copies"),
+    for site, queue in ((new, "orders"), (remote, "audit"), (new, "copies"),
                         (remote, "records"), (remote, "late")):
         expect_exactly(site, queue, numbers(0, 10))
 
@@ -282,6 +280,21 @@ def test_a_shovel_is_not_deleted_while_it_has_a_backlog(
         mover.succeeds()
     wait_for_shovels(old)
     wait_for_shovels(new, "near", "near-log", "far-log")
+
+
+def test_a_shovel_stays_if_its_private_queue_is_on_another_broker(
+        remote: Site, relay: Relay, rabbit_site: Site, new_port: int) -> None:
+    old, new = rabbit_site, Site(new_port, rabbit_site.vhost)
+    set_shovel(old, "events", src_uri=relay.uri, src_exchange="amq.fanout")
+    wait_for_shovels(old, "events")
+    wait_until(lambda: any(row.get("consumers") for row in remote.api.get(remote.path("queues"))),
+               what="the shovel's consumer")
+    with relay.stalled():
+        remote.publish("amq.fanout", "", *numbers(0, 5))
+        with Mover(place(old), place(new), "--grace", "0") as mover:
+            assert mover.end() == 65 and "resume_shovel" in mover.output, mover.output
+    expect_exactly(old, "events", numbers(0, 5))
+    assert new.api.get(new.path("parameters/shovel", "events"))["value"]["paused"]
 
 
 def test_what_feeds_a_shovel_stays_at_the_source_with_it(

@@ -101,7 +101,7 @@ class MovedShovel : public testing::Test {
 };
 
 TEST_F(MovedShovel, IsFinishedAfterAKillWithoutRestartingItsSuccessor) {
-  define(R"({"src-exchange": "x"})");
+  define(R"({"ack-mode": "no-ack"})");
   changes_until_kill = 1;
   EXPECT_FALSE(migrate());
   changes_until_kill = 1;
@@ -148,14 +148,18 @@ TEST_F(MovedShovel, StaysIfTheDestinationCannotRunIt) {
 }
 
 TEST_F(MovedShovel, StaysIfItsStateAtTheSourceIsUnsuitable) {
-  expect_obstacle(R"({"src-exchange": "x", "dest-uri": "amqp://far/w"})",
+  expect_obstacle(R"({"ack-mode": "no-ack", "dest-uri": "amqp://far/w"})",
                   "whether it has a backlog");
   old.status.erase("forwarded");
-  expect_obstacle(R"({"src-exchange": "x"})", "whether it has a backlog");
+  expect_obstacle(R"({"ack-mode": "no-ack"})", "whether it has a backlog");
   old.status["state"] = "terminated";
   expect_obstacle("{}", "not running");
   old.status["vhost"] = "w";
   expect_obstacle("{}", "its own vhost");
+}
+
+TEST_F(MovedShovel, StaysIfItsPrivateQueueIsOnAnotherBroker) {
+  expect_obstacle(R"({"src-exchange": "x"})", "private queue on another broker");
 }
 
 TEST_F(MovedShovel, DoesNotReplaceAnotherOfItsName) {
@@ -166,14 +170,14 @@ TEST_F(MovedShovel, DoesNotReplaceAnotherOfItsName) {
 }
 
 TEST_F(MovedShovel, RunsAtBothEndsWhileItIsBlocked) {
-  define(R"({"src-exchange": "x"})");
+  define(R"({"ack-mode": "no-ack"})");
   old.status["blocked_status"] = "blocked";
   ASSERT_TRUE(migrate());
   EXPECT_TRUE(old.runs() && next.runs() && omissions.contains("both ends"));
 }
 
 TEST_F(MovedShovel, RunsAtBothEndsWhileItWaitsForConfirms) {
-  define(R"({"src-exchange": "x"})");
+  define(R"({"ack-mode": "no-ack"})");
   set_unconfirmed(1);
   ASSERT_TRUE(migrate());
   EXPECT_TRUE(old.runs() && next.runs() && omissions.contains("both ends"));
