@@ -68,6 +68,8 @@ bool is_bare_name(std::string_view node);
 int report(const Options& options, int code, const std::string& problem);
 // Each line is escaped by itself, so only the caller decides where lines end.
 int report_lines(const Options& options, int code, const std::vector<std::string>& lines);
+// For a node's answer that has one error on each line.
+int report_error_list(const Options& options, int code, const std::string& errors);
 int report_unreachable(const Options& options, const std::string& error);
 int report_refusal(const Options& options, const Reply& reply);
 int report_usage(const std::string& problem);

@@ -3,6 +3,7 @@
 
 #include <boost/json/object.hpp>
 #include <cstdio>
+#include <ranges>
 
 #include "broker/base/printable.h"
 #include "broker/ctl/format.h"
@@ -28,6 +29,14 @@ int report_lines(const Options& options, int code, const std::vector<std::string
   return code;
 }
 
+int report_error_list(const Options& options, int code, const std::string& errors) {
+  if (options.formatter == Formatter::json) return report(options, code, errors);
+  std::vector<std::string> lines;
+  for (const auto line : std::views::split(errors, '\n'))
+    if (!line.empty()) lines.emplace_back(line.begin(), line.end());
+  return report_lines(options, code, lines);
+}
+
 int report_unreachable(const Options& options, const std::string& error) {
   if (error.ends_with(too_late))
     return report(options, options.as_rabbitmq() ? exit_timeout : exit_unavailable,
@@ -49,9 +58,12 @@ int report_unreachable(const Options& options, const std::string& error) {
 
 int report_refusal(const Options& options, const Reply& reply) {
   const std::string reason = display_text(reply.body, "reason");
+  // In other answers, a line feed may be part of a name that a client has chosen.
+  const bool is_list = options.command == "import" || reason.starts_with("Validation failed\n");
+  const auto report_reason = is_list ? report_error_list : report;
   switch (reply.status) {
     case 400:
-      return report(options, options.as_rabbitmq() ? exit_unavailable : exit_data, reason);
+      return report_reason(options, options.as_rabbitmq() ? exit_unavailable : exit_data, reason);
     case 401:
       if (reason.ends_with("basic auth disabled"))
         return report(options, exit_usage,
@@ -69,7 +81,7 @@ int report_refusal(const Options& options, const Reply& reply) {
       return report(options, exit_data,
                     fmt::format("Virtual host '{}' does not exist", options.vhost));
     case 503:
-      return report(options, exit_unavailable, "the node does not serve clients: " + reason);
+      return report_reason(options, exit_unavailable, "the node does not serve clients: " + reason);
     default:
       return report(options, exit_software,
                     fmt::format("the node answered with HTTP status {}: {}", reply.status, reason));

@@ -17,8 +17,10 @@ std::unexpected<Failure> failure_of(const Options& options, const Call& call, co
                                "-u and --password",
                                options.target.user, reason, options.command),
                    exit_usage);
-  return failure(reason.empty() ? fmt::format("HTTP status {}", reply.status) : reason,
-                 reply.status < 500 ? exit_data : exit_unavailable);
+  return std::unexpected(
+      Failure{.text = reason.empty() ? fmt::format("HTTP status {}", reply.status) : reason,
+              .code = reply.status < 500 ? exit_data : exit_unavailable,
+              .is_list = call.path == "/api/definitions"});
 }
 
 }  // namespace

@@ -22,6 +22,7 @@ struct Failure {
   std::string text;
   int code = exit_data;
   bool is_disk_full = false;
+  bool is_list = false;  // `text` has one error on each line
 };
 template <typename Value = void>
 using Checked = std::expected<Value, Failure>;

@@ -20,6 +20,7 @@ namespace warren::ctl {
 namespace {
 
 int report_backup(const Options& options, const backup::Failure& failure) {
+  if (failure.is_list) return report_error_list(options, failure.code, failure.text);
   return report(options, failure.code, failure.text);
 }
 

@@ -72,7 +72,7 @@ int import_definitions(const Options& options) {
   if (reply->status == 401) return report_refusal(options, *reply);
   std::string reason = display_text(reply->body, "reason");
   if (reason.starts_with("body ")) reason.replace(0, std::strlen("body"), source);
-  return report(
+  return report_error_list(
       options, exit_data,
       reason.empty() ? "the node refused the definitions without giving a reason" : reason);
 }

@@ -129,6 +129,32 @@ def test_an_import_names_what_it_leaves_out(node: Node) -> None:
     assert done.stderr.startswith("Warning: ") and "'ha'" in done.stderr
 
 
+def test_each_error_of_an_import_has_its_own_line(node: Node) -> None:
+    file = node.data / "refused.json"
+    file.write_text(json.dumps({"queues": [
+        {"vhost": "/", "name": name, "durable": True, "arguments": {"x-max-length": -1}}
+        for name in ("bad-1", "bad-2\x1b")]}))
+    output = run(node, f"warrenctl import_definitions {file}", 65)
+    assert sum("bad-" in line for line in output.splitlines()) == 2, output
+    assert "\\012" not in output and "\x1b" not in output
+    assert "Validation failed\n" in run(node, "warrenctl set_parameter shovel s {}", 65)
+
+
+def test_each_error_of_a_restore_has_its_own_line(node: Node) -> None:
+    folder = node.data / "refused-backup"
+    run(node, "warrenctl import_definitions", given=json.dumps({
+        "vhosts": [{"name": "two"}, {"name": "full"}],
+        "queues": [{"vhost": "two", "name": name, "durable": True} for name in ("q-1", "q-2")]}))
+    run(node, f"warrenctl backup {folder}")
+    run(node, """warrenctl set_vhost_limits -p full '{"max-queues": 0}'""")
+    restore = f"warrenctl restore --vhost two --to-vhost full {folder}"
+    output = run(node, restore, 65)
+    assert sum("'q-" in line for line in output.splitlines()) == 2, output
+    for line in (restore + " --abandon", "warrenctl delete_vhost two",
+                 "warrenctl delete_vhost full"):
+        run(node, line)
+
+
 def test_definitions_go_to_a_file_and_come_from_it(node: Node) -> None:
     file = node.data / "definitions.json"
     for line in ("add_vhost saved", f"export_definitions {file}", "delete_vhost saved",

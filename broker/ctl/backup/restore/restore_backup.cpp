@@ -233,7 +233,10 @@ class RestoreRun {
       if (done || done.error().code != exit_unavailable || !is_resumable()) return done;
       if (!deadline || progress_.messages > confirmed_before) {
         deadline = Clock::now() + options_.timeout;
-        say(options_, fmt::format("Trying again: {}", printable(done.error().text)));
+        const std::string& text = done.error().text;
+        // The last error of a list is the one that has ended the import.
+        const std::size_t start = done.error().is_list ? text.rfind('\n') + 1 : 0;
+        say(options_, fmt::format("Trying again: {}", printable(text.substr(start))));
       }
       if (Clock::now() >= *deadline) return done;
       std::this_thread::sleep_for(pause_between_attempts);
@@ -290,8 +293,10 @@ class RestoreRun {
     const char* locks =
         has_locks ? ". Kafka's clients cannot use its topics until then, or until you add --abandon"
                   : "";
-    return failure(fmt::format("{}. The restore is incomplete: {}{}", cause.text, advice, locks),
-                   cause.code);
+    return std::unexpected(Failure{
+        .text = fmt::format("{}. The restore is incomplete: {}{}", cause.text, advice, locks),
+        .code = cause.code,
+        .is_list = cause.is_list});
   }
 
   const Options& options_;
