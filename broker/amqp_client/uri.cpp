@@ -37,6 +37,14 @@ bool is_misread(const boost::urls::url_view& url, std::string_view text) {
          (!path.empty() && !path.starts_with('/'));
 }
 
+// Whether an @ after the host may be the end of a password, or a query with one lacks its ?.
+bool may_have_password_in_address(std::string_view text) {
+  text.remove_prefix(text.find("//") + 2);
+  const std::size_t at = text.rfind('@');
+  return (at != text.npos && text.find_first_of("/?") < at && text.find(':') < at) ||
+         text.substr(0, text.find('?')).contains("password=");
+}
+
 std::vector<std::pair<std::string, std::string>> parameters_of(std::string_view query) {
   std::vector<std::pair<std::string, std::string>> parameters;
   for (const auto part : std::views::split(query, '&')) {
@@ -75,6 +83,13 @@ std::string Uri::redacted() const {
                      port == 0 ? "" : fmt::format(":{}", port), vhost ? "/" + escaped(*vhost) : "");
 }
 
+std::string Uri::connection_error(std::string_view reason) const {
+  if (!may_show_password) return fmt::format("{}: {}", redacted(), reason);
+  return "cannot connect. The details are hidden, because they could show the URI's password. In "
+         "its password, vhost and parameters, write @ as %40, / as %2F and ? as %3F, and begin its "
+         "query with ?";
+}
+
 std::expected<Uri, std::string> parse_uri(std::string_view text, std::string_view scheme) {
   const bool has_tls = text.starts_with(fmt::format("{}s://", scheme));
   const auto url = boost::urls::parse_uri(text);
@@ -86,6 +101,7 @@ std::expected<Uri, std::string> parse_uri(std::string_view text, std::string_vie
   if (!port.empty() && (url->port_number() == 0 || port != fmt::to_string(url->port_number())))
     return std::unexpected("the port is not between 1 and 65535");
   Uri uri{url->host_address(), url->port_number(), {url->user(), url->password()}, std::nullopt};
+  uri.may_show_password = may_have_password_in_address(text);
   const std::string path = url->path();
   if (path.size() > 256) return std::unexpected("the vhost is longer than 255 bytes");
   if (path.size() > 1) uri.vhost = path.substr(1);

@@ -27,6 +27,9 @@ struct Uri {
   std::optional<tls::ClientOptions> tls;  // set for amqps:// and https://
   bool logs_in_by_certificate = false;    // with SASL EXTERNAL instead of the account
   std::string hostname, sasl;             // the query parameters of these names, for AMQP 1.0
+  // "amqp://ann:p@ss/word@far" is a valid URI with the host "ss". Until a login has succeeded, the
+  // host, port and vhost of such a URI may be parts of a password.
+  bool may_show_password = false;
 
   std::string_view scheme() const { return tls ? "amqps" : "amqp"; }
   std::uint16_t port_or_default() const {
@@ -34,6 +37,8 @@ struct Uri {
   }
   // "amqp://host:5672/vhost", without the account.
   std::string redacted() const;
+  // The address and `reason`, or neither if they may show the password.
+  std::string connection_error(std::string_view reason) const;
 };
 
 // Parses by RFC 3986. `scheme` is "amqp" or "http", and also allows its form with TLS. Of the query

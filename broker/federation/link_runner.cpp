@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <random>
 #include <utility>
 
@@ -28,16 +27,6 @@ const std::string& random_uri(const std::vector<std::string>& uris) {
   return uris[random() % uris.size()];
 }
 
-// An error that names the address is about connecting, and its details may repeat the address.
-std::string without_password(std::string error, const std::vector<std::string>& uris) {
-  for (const std::string& text : uris)
-    if (const auto uri = amqp_client::parse_uri(text);
-        uri && may_show_password(text) && !uri->host.empty() && error.contains(uri->redacted()))
-      return "cannot connect to the upstream. The details are hidden, because its URI has a second "
-             "@, and they could show the password. Write @ in a password or vhost as %40";
-  return error;
-}
-
 }  // namespace
 
 std::string shown_uri(std::string_view uri) {
@@ -52,7 +41,8 @@ std::string shown_uri(std::string_view uri) {
 }
 
 bool may_show_password(std::string_view uri) {
-  return std::ranges::count(uri, '@') > 1;
+  const auto parsed = amqp_client::parse_uri(uri);
+  return !parsed || parsed->may_show_password;
 }
 
 shovel::Outcome<Route> choose_route(const std::vector<std::string>& uris, const std::string& vhost,
@@ -94,7 +84,7 @@ boost::asio::awaitable<void> LinkRunner::run(Attempt attempt) {
       ended = co_await attempt(*std::move(route));
     }
     if (is_stopping_ || ended) continue;
-    set_error(without_password(ended.error(), uris));
+    set_error(ended.error());
     co_await stopped_.wait(shovel::Clock::now() + spec_.upstream.reconnect_delay);
   }
 }

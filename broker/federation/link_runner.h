@@ -27,8 +27,7 @@ shovel::Outcome<Route> choose_route(const std::vector<std::string>& uris, const 
 
 // The URI without its login and query, or empty if it is invalid.
 std::string shown_uri(std::string_view uri);
-// "amqp://ann:p@ss/word@far" is a valid URI with the host "ss". Until a link has connected to such
-// a URI, its host and vhost may be parts of the password.
+// See Uri::may_show_password.
 bool may_show_password(std::string_view uri);
 
 class LinkRunner {

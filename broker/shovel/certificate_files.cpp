@@ -14,7 +14,7 @@ Outcome<amqp_client::Uri> with_files_in(const std::string& directory, amqp_clien
       return fault(
           "{}: the URI may name only files below warren.shovel_certificates_dir. Set it on every "
           "node, and put the files there",
-          uri.redacted());
+          uri.may_show_password ? "amqps://..." : uri.redacted());
     *file = path;
   }
   return uri;

@@ -10,7 +10,7 @@ asio::awaitable<Outcome<>> TransferEnd::open(Uri uri, ConnectInProcess connect_i
   const Outcome<> opened = co_await reopen();
   if (opened) co_return opened;
   close(opened.error());
-  co_return fault("{}: {}", uri.redacted(), opened.error());
+  co_return std::unexpected(uri.connection_error(opened.error()));
 }
 
 asio::awaitable<void> TransferEnd::connect(Uri uri, ConnectInProcess connect_in_process) {

@@ -64,10 +64,16 @@ boost::asio::awaitable<shovel::Outcome<>> clean_up_exchange_link(LinkContext con
     const auto names = UpstreamNames::of({record.upstream_cluster, vhost, record.upstream_exchange},
                                          {record.cluster_name, record.vhost, record.exchange});
     if (!names || (by_vhost.contains(vhost) && by_vhost[vhost])) continue;
+    // Only the details of an error tell that the vhost is gone, so they are hidden afterwards.
+    amqp_client::Uri address = route->upstream;
+    const bool hides_details = std::exchange(address.may_show_password, false);
     CommandChannel commands(std::make_shared<shovel::AsyncEvent>(context.executor), context.pool,
-                            route->upstream,
+                            address,
                             fmt::format("Federation cleanup (upstream: {})", record.upstream_name));
-    by_vhost[vhost] = co_await delete_resources(commands, *names, permission);
+    shovel::Outcome<> done = co_await delete_resources(commands, *names, permission);
+    if (!done && hides_details && done.error().contains(address.redacted()))
+      done = std::unexpected(route->upstream.connection_error(done.error()));
+    by_vhost[vhost] = std::move(done);
   }
   for (const auto& [vhost, done] : by_vhost)
     if (!done) co_return done;

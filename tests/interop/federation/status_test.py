@@ -235,14 +235,43 @@ def test_an_idle_link_without_read_permission_has_an_error(request: pytest.Fixtu
     assert not upstream.connect().channel().basic_get("jobs")[0].redelivered
 
 
-def test_the_tail_of_an_unescaped_password_is_not_shown(cluster: Cluster, up: Site,
-                                                        down: Site) -> None:
-    down.set_upstream("london", f"amqp://guest:guest@127.0.0.1:{up.port}/hush@127.0.0.1")
+def test_an_exchange_link_without_read_permission_has_an_error(up: Site, down: Site) -> None:
+    up.api.do("PUT", up.path("permissions", "guest"),
+              {"configure": ".*", "write": ".*", "read": "^$"})
+    down.set_upstream("london", up)
     down.set_policy("federate", "^amq.topic$")
-    [link] = down.wait_for_links(status="error")
-    assert "%40" in link["error"] and "hush" not in json.dumps(link)
-    log = cluster.log(cluster.number_of(link["node"]))
-    assert not [line for line in log.splitlines() if "federation link" in line and "hush" in line]
+    assert "ACCESS_REFUSED" in down.wait_for_links(status="error")[0]["error"]
+
+
+@pytest.mark.parametrize(("form", "advice"), [
+    ("amqp://guest:guest@{}/hush@127.0.0.1", "%40"),
+    ("amqp://guest:guest@{}/hush?x@127.0.0.1", "%40"),
+    ("amqp://guest:p@/hush@{}", "%40"),
+    ("amqp://{}/hush@127.0.0.1", "%2F"),
+    ("amqp://{}/v&password=hush", "query"),
+    ("amqps://guest:p@{}/hush@127.0.0.1?cacertfile=/ca", "shovel_certificates_dir")])
+def test_the_tail_of_an_unescaped_password_is_not_shown(cluster: Cluster, down: Site, form: str,
+                                                        advice: str) -> None:
+    uri = form.format(f"127.0.0.1:{down.port}")
+    down.set_upstream("london", uri)
+    down.set_policy("federate", "^amq.topic$")
+    down.set_shovel("orders", src_uri=uri, src_queue="a", dest_queue="b")
+    for row in (*down.wait_for_links(status="error"), down.wait_for_shovel("terminated")):
+        assert "hush" not in json.dumps(row) and advice in json.dumps(row)
+        assert not re.findall("(?:federation link|shovel).*hush",
+                              cluster.log(cluster.number_of(row["node"])))
+
+
+@pytest.mark.parametrize("separator", "@/?# ")
+def test_a_refusal_does_not_repeat_the_password(down: Site, separator: str) -> None:
+    uri = f"amqp://localhost:p{separator}hush@127.0.0.1:{down.port}"
+    answer = down.api.ask("PUT", down.path("parameters/shovel", "orders"),
+                          {"value": {"src-uri": uri, "src-queue": "a", "dest-uri": down.uri}})
+    assert answer.status == 400 and "hush" not in json.dumps(answer.body)
+    answer = down.api.ask("PUT", down.path("parameters/federation-upstream", "london"),
+                          {"value": {"uri": uri}})
+    down.set_policy("federate", "^amq.topic$")
+    assert "hush" not in str([answer.body, answer.warnings, down.links()])
 
 
 def test_a_failing_cleanup_is_a_finding(up: Site, down: Site) -> None:
