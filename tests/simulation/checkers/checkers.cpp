@@ -149,7 +149,7 @@ void Checkers::on_lowered(GroupId group, Term term, const queue::QueueRecord* re
   ++world_.tally["dispatch mark lowered"];
   record->messages.for_each([&](const queue::Message& message) {
     const auto handed = handed_out_.find({group, record->id, message.id});
-    if (handed != handed_out_.end() && handed->second.term == term &&
+    if (handed != handed_out_.end() && handed->second.newest.term == term &&
         !credit.is_unseen(record->id, message.id) &&
         message.ordinal >= record->messages.mark(queue::level_of(message.ordinal)).committed)
       world_.violation(fmt::format("queue {}: {}.{} was handed out above its lowered mark",
@@ -196,16 +196,21 @@ void Checkers::on_handout(GroupId group, const queue::Delivery& delivery, Stamp 
     world_.violation(fmt::format("queue {}: message {}.{} is handed out after its settle committed",
                                  delivery.queue, delivery.held.message.entry,
                                  delivery.held.message.slot));
-  auto [newest, fresh] = handed_out_.try_emplace(place, delivery.held.checkout);
+  const CheckoutId checkout = delivery.held.checkout;
+  auto [sent, fresh] = handed_out_.try_emplace(place, Handouts{checkout, checkout});
   bool before = !fresh;
   if (before) ++world_.tally["message handed out again"];
-  newest->second = std::max(newest->second, delivery.held.checkout);
+  // A leader's first handout may wait for the disk, while its later ones reach other sessions.
+  const auto [oldest, newest, all_flagged] = sent->second;
+  const bool is_first = all_flagged && checkout < oldest && checkout.term == newest.term;
+  sent->second = {std::min(oldest, checkout), std::max(newest, checkout),
+                  all_flagged && delivery.redelivered};
   if (world_.trace)
     world_.note(fmt::format("handed out {}.{} of queue {} by checkout {}.{}{}",
                             delivery.held.message.entry, delivery.held.message.slot, delivery.queue,
                             delivery.held.checkout.term, delivery.held.checkout.counter,
                             delivery.redelivered ? ", flagged" : ""));
-  if (before && !delivery.redelivered && !credit.is_unseen(delivery))
+  if (before && !is_first && !delivery.redelivered && !credit.is_unseen(delivery))
     world_.violation(fmt::format("queue {}: message {}.{} is handed out again without the flag",
                                  delivery.queue, delivery.held.message.entry,
                                  delivery.held.message.slot));
@@ -250,8 +255,8 @@ void Checkers::on_delivery(GroupId group, const queue::Delivery& delivery) {
   if (delivery.offset) return check_stream(group, key, delivery);
   Place place{group, delivery.queue, delivery.held.message};
   // Under way since before a newer hand-out: its consumer was given up, or nearly so.
-  auto newest = handed_out_.find(place);
-  const bool overtaken = newest != handed_out_.end() && delivery.held.checkout < newest->second;
+  auto sent = handed_out_.find(place);
+  const bool overtaken = sent != handed_out_.end() && delivery.held.checkout < sent->second.newest;
   if (settled_.contains(place) && !overtaken)
     world_.violation(fmt::format("queue {}: {}:{} came back after its settle was committed",
                                  delivery.queue, key.publisher, key.sequence));

@@ -123,8 +123,12 @@ class Checkers {
   std::set<Place> settled_;
   std::set<Place> died_;  // those that nobody settled
   std::set<Place> acked_;
-  std::map<Place, std::uint64_t> delivered_;          // how often
-  std::map<Place, CheckoutId> handed_out_;            // by which checkout last
+  std::map<Place, std::uint64_t> delivered_;  // how often
+  struct Handouts {
+    CheckoutId oldest, newest;
+    bool all_flagged = true;
+  };
+  std::map<Place, Handouts> handed_out_;
   std::map<std::pair<Key, QueueId>, MessageId> ids_;  // as delivered
   struct First {
     std::uint64_t sequence;
