@@ -207,4 +207,5 @@ def test_move_from_uses_tls_at_both_ends(node: TlsNode, client: Pair, rabbit: Ma
         result = run(*command, f"{source}?{query(client)}")
     assert take(node, "orders", len(bodies)) == bodies
     assert "stream protocol" not in result.stderr
-    assert node.api.get("warren/backup/streams/%2F/log/bounds") == {"first": 0, "end": 3}
+    assert node.api.get("warren/backup/streams/%2F/log/bounds") == {
+        "first": 0, "stable": 3, "end": 3}
