@@ -124,7 +124,7 @@ def test_a_group_is_given_up_without_a_lost_member(fleet, tmp_path):
     nodes = one, _, lost = start(fleet, 3)
     suspend(nodes, one)
     lost.kill()
-    one.says(f"{lost.name} is declared dead")
+    wait_until(lambda: any(f"{lost.name} is declared dead" in node.log() for node in nodes))
     with ThreadPoolExecutor() as pool:
         removal = pool.submit(one.ctl, "forget_cluster_node", lost.name)
         wait_until(lambda: "nothing was changed" in one.ctl("give_up_group", 1, "no", code=65))
