@@ -1,4 +1,4 @@
-// What the simulated clients of Kafka's groups and transactions need from a cluster.
+// Cluster access for the simulated clients of Kafka's groups and transactions.
 #pragma once
 
 #include <cstdint>

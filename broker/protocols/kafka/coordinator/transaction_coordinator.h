@@ -29,7 +29,7 @@ class TransactionCoordinator {
   using Listed = std::expected<TransactionPage, ErrorCode>;
   using OnListed = std::function<void(Listed)>;
 
-  // Who sends a request.
+  // The transactional producer that sends a request.
   struct Producer {
     TransactionKey key;
     ProducerEpoch epoch;
@@ -68,7 +68,7 @@ class TransactionCoordinator {
   void list(GroupId host, transaction_query::List query, Milliseconds limit, OnListed done);
 
  private:
-  // What this connection has learnt about a producer id. Forgetting it only costs time.
+  // This connection's cached state of a producer id. Evicting it only costs time.
   struct Known {
     TransactionKey key;
     std::uint64_t number = 0;  // of the transaction that it has last seen

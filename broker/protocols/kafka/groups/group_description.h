@@ -71,7 +71,7 @@ struct ConsumerDetail {
   }
 };
 
-// What only a group of KIP-848 has. It is filled if the members are listed.
+// The additional fields of a KIP-848 group. They are set if the members are listed.
 struct ConsumerGroupDetail {
   std::int32_t target_epoch = 0;
   std::map<std::uint64_t, Subscription> subscriptions{};

@@ -78,7 +78,7 @@ struct RebalanceRun {
   Stamp since{};
   std::uint32_t count = 0;
 
-  // What is left of it, for a group that has been in that state since that time.
+  // Returns the run as of `now`, for a group that has been in `state` since `state_since`.
   RebalanceRun at(Stamp now, GroupState state, Stamp state_since) const;
 
   static void fields(auto& self, auto& io) { io(self.since, self.count); }

@@ -21,7 +21,7 @@ struct TransactionDescription {
   static void fields(auto& self, auto& io) { io(self.id, self.start_time_ms, self.age_ms); }
 };
 
-// What a vhost's transactional ids take of one host's memory, and how much more they may take.
+// The used and the available memory for a vhost's transactional ids in one Raft group.
 struct TransactionUsage {
   std::string vhost;
   std::uint64_t bytes = 0, room_bytes = 0;

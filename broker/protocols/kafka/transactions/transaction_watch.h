@@ -17,7 +17,7 @@
 
 namespace warren::kafka {
 
-// What a TransactionWatch reports to the worker of its reactor, repeatedly until it is done.
+// Due work, which a TransactionWatch reports to its reactor's worker until it is done.
 struct TransactionWorkDue {
   std::vector<TransactionalId> unmarked;
   std::vector<TransactionCommand> commands;
