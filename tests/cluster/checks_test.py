@@ -318,14 +318,3 @@ def test_deliveries_may_wait_for_a_silent_node_but_not_for_a_killed_one():
     rounds = [outcome(100) | {"delivery_gap": 2100}] * survival.LONG_FORM
     assert survival.over_targets([("kill_leader", rounds)])
     assert not survival.over_targets([("hang_leader", rounds)])
-
-
-def test_the_table_in_the_docs_gets_new_rows_in_the_place_of_old_ones(tmp_path, monkeypatch):
-    killed, hung = (survival.FAULTS[name].__doc__ for name in ("kill_leader", "hang_leader"))
-    doc = tmp_path / "performance.md"
-    doc.write_text(f"| Fault | Rounds |\n| --- | --- |\n| {killed} | 20 | old |\n\n| Next |\n")
-    monkeypatch.setattr(survival.fault_table, "DOC", doc)
-    survival.update_doc([("kill_leader", [outcome(7)]), ("hang_leader", [outcome(8)])])
-    assert doc.read_text() == (
-        f"| Fault | Rounds |\n| --- | --- |\n| {killed} | 1 | 7 / 7 | – | 1 | 0 |\n"
-        f"| {hung} | 1 | 8 / 8 | – | 1 | 0 |\n\n| Next |\n")

@@ -20,7 +20,6 @@ import time
 import traceback
 
 import import_paths
-import fault_table
 from idle_clients import IdleClient, Refused
 from one_node import Node
 from port_blocks import module_ports
@@ -179,7 +178,6 @@ def main():
     parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(ALL))
     parser.add_argument("--connections", type=int, default=1500)
     parser.add_argument("--server", help="another program than the build's")
-    parser.add_argument("--update-doc", action="store_true", help="write the fault table's row")
     options = parser.parse_args()
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
@@ -193,9 +191,6 @@ def main():
         except Exception:  # noqa: BLE001 - the others are run all the same
             failed += 1
             print(f"FAILED  {check.__doc__}\n{traceback.format_exc()}", flush=True)
-    if options.update_doc and not options.names:
-        fault_table.put_untimed(f"a shared machine: {options.connections:,} idle connections, too "
-                                "few descriptors, a memory limit, a blocked log", 1, 0, failed)
     return 1 if failed else 0
 
 

@@ -2,7 +2,7 @@
 """Faults on clusters of real processes under real clients, and what they saw.
 
     survival.py [--rounds N] [--fault NAME]... [--silence SECONDS [--light-load]]
-                [--markdown | --update-doc]
+                [--markdown]
 
 Publishers send persistent messages through one fanout to four queues in four groups and note every
 confirm; two consumers a queue, on different nodes, hold a thousand messages and more. After each
@@ -27,7 +27,6 @@ import traceback
 
 import import_paths
 import checks
-import fault_table
 import network
 import network_cluster
 import network_faults
@@ -168,11 +167,6 @@ def table(rows):
     return "\n".join(lines)
 
 
-def update_doc(rows):
-    for row in table(rows).splitlines()[2:]:
-        fault_table.put(row)
-
-
 def print_lines(rows):
     for name, outcomes in rows:
         print(f"{name}: {len(outcomes)} rounds, longest time (median / p99, ms) without a confirm "
@@ -198,9 +192,7 @@ def main():
     parser.add_argument("--light-load", action="store_true",
                         help="in the faults that --silence applies to, publish slowly except in "
                              f"the first and last {FULL_LOAD_SECONDS:g} s")
-    parser.add_argument("--markdown", action="store_true", help="the table as docs keep it")
-    parser.add_argument("--update-doc", action="store_true",
-                        help="write the results into docs/internals/benchmarks.md")
+    parser.add_argument("--markdown", action="store_true", help="print the results as a table")
     parser.add_argument("--logs", metavar="DIR", help="keep the nodes' logs of broken rounds here")
     options = parser.parse_args()
     if options.light_load and (options.silence or 0) <= 2 * FULL_LOAD_SECONDS:
@@ -210,7 +202,7 @@ def main():
                                if fault.brief or options.rounds > 1]
     if options.silence:
         network_faults.set_silence(options.silence, options.light_load)
-    if options.rounds < LONG_FORM and not (options.update_doc or options.silence):
+    if options.rounds < LONG_FORM and not options.silence:
         shorten_faults()
     if any(FAULTS[name].network for name in chosen):
         if reason := network.missing():
@@ -245,8 +237,6 @@ def main():
     slow = over_targets(rows) if timing.ENABLED else []
     for sentence in slow:
         print(f"BROKEN: {sentence}", flush=True)
-    if options.update_doc:
-        update_doc(rows)
     sys.exit(1 if slow or any(o["broken"] for _, outcomes in rows for o in outcomes) else 0)
 
 

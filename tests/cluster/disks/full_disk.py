@@ -3,11 +3,11 @@
 program that takes whatever is free, to the last byte. No node may end; none may lose what it
 confirmed; and consumers, purges and deletes go on while publishers are blocked.
 
-    full_disk.py [--long] [--update-doc] [--programs DIRECTORY]
+    full_disk.py [--long] [--programs DIRECTORY]
 
 The disks are file systems in memory (tmpfs), which only root may mount: without root it says so and
 ends with 77, which ctest shows as skipped. --long fills and empties the disks three times, with
-nodes killed meanwhile. --update-doc writes its row of faults in docs/internals/benchmarks.md.
+nodes killed meanwhile.
 """
 
 import argparse
@@ -27,7 +27,6 @@ import threading
 import time
 
 import import_paths
-import fault_table
 import timing
 import wire
 from pika.exceptions import AMQPError
@@ -184,7 +183,7 @@ class Story:
     def __init__(self, options):
         self.disks = SmallDisks(3, DISK)
         self.cluster = Cluster(3, data=self.disks.root, programs=options.programs)
-        self.broken, self.confirmed = [], 0
+        self.broken = []
 
     def check(self, holds, text):
         print(("ok      " if holds else "BROKEN  ") + text, flush=True)
@@ -326,7 +325,6 @@ class Story:
         publisher = self.fill()
         self.alarm_stays()
         publisher.stop()
-        self.confirmed += len(publisher.confirmed)
         self.killed_nodes_start()
         self.fill_to_the_last_byte()
         self.cluster.wait_for_leaders(1)
@@ -358,7 +356,6 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--long", action="store_true")
-    parser.add_argument("--update-doc", action="store_true")
     parser.add_argument("--programs", default=BUILD, type=pathlib.Path)
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("full_disk.py: ended by SIGTERM"))
@@ -367,10 +364,6 @@ def main():
         return SKIPPED
     story, rounds = Story(options), 3 if options.long else 1
     broken = story.run(rounds)
-    if options.update_doc:
-        fault_table.put_untimed("three disks of 1,400 MiB filled by a publisher, then to the last "
-                                "byte by another program; all nodes killed there",
-                                rounds, story.confirmed, len(broken))
     return 1 if broken else 0
 
 
