@@ -1,6 +1,7 @@
 // PersistentMap: an immutable hash trie of shared items. Copying one copies a pointer; a change
 // copies the few nodes on the way to the item (at most 32 pointers each) and shares the rest, so
 // that each catalog change can publish a snapshot. Bagwell, "Ideal Hash Trees" (2001).
+// Nodes that no other map shares are changed in place, which speeds up a series of changes.
 // A value: any thread may read any copy while another copy changes.
 #pragma once
 
@@ -73,14 +74,13 @@ class PersistentMap {
     bool grew = false;
     if (size_ == 1) root_ = put_in(nullptr, root_, Traits::hash(key_of(item_of(root_))), 0, grew);
     const std::uint64_t hash = Traits::hash(key_of(*item));
-    root_ = put_in(root_node(), std::move(item), hash, 0, grew);
+    root_ = put_in(root_, std::move(item), hash, 0, grew);
     if (grew) ++size_;
   }
   void put(Item item) { put(std::make_shared<const Item>(std::move(item))); }
   bool erase(const Key& key) {
     if (find_pointer(key) == nullptr) return false;
-    const NodePointer rest =
-        size_ == 1 ? nullptr : erase_in(*root_node(), key, Traits::hash(key), 0);
+    const NodePointer rest = size_ == 1 ? nullptr : erase_in(root_, key, Traits::hash(key), 0);
     --size_;
     root_ = size_ == 1 ? rest->slots.front() : rest;
     return true;
@@ -132,7 +132,7 @@ class PersistentMap {
   static std::uint32_t bit_of(std::uint64_t hash, unsigned shift) {
     return 1u << ((hash >> shift) & 31u);
   }
-  // A node never grows after it is built, so spare capacity would be wasted.
+  // Most nodes never grow again, so spare capacity would be wasted.
   static void insert_at(Node& node, std::ptrdiff_t place, std::shared_ptr<const void> value) {
     node.slots.reserve(node.slots.size() + 1);
     node.slots.insert(node.slots.begin() + place, std::move(value));
@@ -162,37 +162,46 @@ class PersistentMap {
     return place < 0 ? nullptr : &node->slots[place];
   }
 
-  static NodePointer put_in(const Node* node, Leaf item, std::uint64_t hash, unsigned shift,
+  // REQUIRES: `slot` is the root, or lies in a node that this function has returned.
+  static std::shared_ptr<Node> writable(const Leaf& slot) {
+    if (!slot) return std::make_shared<Node>();
+    if (slot.use_count() > 1) return std::make_shared<Node>(*static_cast<const Node*>(slot.get()));
+    // Unlike use_count(), releasing a copy synchronizes with the threads that have released theirs.
+    Leaf(slot).reset();
+    return std::const_pointer_cast<Node>(std::static_pointer_cast<const Node>(slot));
+  }
+
+  static NodePointer put_in(const Leaf& slot, Leaf item, std::uint64_t hash, unsigned shift,
                             bool& grew) {
-    auto copy = node ? std::make_shared<Node>(*node) : std::make_shared<Node>();
+    auto node = writable(slot);
     if (shift >= bucket_shift) {
-      put_in_bucket(*copy, std::move(item), grew);
-      return copy;
+      put_in_bucket(*node, std::move(item), grew);
+      return node;
     }
     const std::uint32_t bit = bit_of(hash, shift);
-    const std::ptrdiff_t child = copy->child_place(bit);
-    if (copy->child_bits & bit) {
-      copy->slots[child] =
-          put_in(copy->child(child), std::move(item), hash, shift + bits_a_level, grew);
-      return copy;
+    const std::ptrdiff_t child = node->child_place(bit);
+    if (node->child_bits & bit) {
+      node->slots[child] =
+          put_in(node->slots[child], std::move(item), hash, shift + bits_a_level, grew);
+      return node;
     }
-    const auto leaf = copy->slots.begin() + copy->leaf_place(bit);
-    if ((copy->leaf_bits & bit) == 0) {
-      insert_at(*copy, copy->leaf_place(bit), std::move(item));
-      copy->leaf_bits |= bit;
+    const auto leaf = node->slots.begin() + node->leaf_place(bit);
+    if ((node->leaf_bits & bit) == 0) {
+      insert_at(*node, node->leaf_place(bit), std::move(item));
+      node->leaf_bits |= bit;
       grew = true;
     } else if (Traits::key(item_of(*leaf)) == Traits::key(item_of(item))) {
       *leaf = std::move(item);
     } else {
       const std::uint64_t other = Traits::hash(Traits::key(item_of(*leaf)));
-      NodePointer below = put_in(nullptr, *leaf, other, shift + bits_a_level, grew);
-      below = put_in(below.get(), std::move(item), hash, shift + bits_a_level, grew);
-      copy->slots.erase(leaf);
-      copy->leaf_bits &= ~bit;
-      insert_at(*copy, child, std::move(below));
-      copy->child_bits |= bit;
+      Leaf below = put_in(nullptr, *leaf, other, shift + bits_a_level, grew);
+      below = put_in(below, std::move(item), hash, shift + bits_a_level, grew);
+      node->slots.erase(leaf);
+      node->leaf_bits &= ~bit;
+      insert_at(*node, child, std::move(below));
+      node->child_bits |= bit;
     }
-    return copy;
+    return node;
   }
   static void put_in_bucket(Node& bucket, Leaf item, bool& grew) {
     std::ptrdiff_t place = bucket_place(bucket, Traits::key(item_of(item)));
@@ -205,22 +214,22 @@ class PersistentMap {
   }
 
   // REQUIRES: the key is below this node. A node left without anything is null.
-  static NodePointer erase_in(const Node& node, const Key& key, std::uint64_t hash,
+  static NodePointer erase_in(const Leaf& slot, const Key& key, std::uint64_t hash,
                               unsigned shift) {
-    auto copy = std::make_shared<Node>(node);
+    auto node = writable(slot);
     if (shift >= bucket_shift) {
-      copy->slots.erase(copy->slots.begin() + bucket_place(node, key));
-      return copy->slots.empty() ? nullptr : copy;
+      node->slots.erase(node->slots.begin() + bucket_place(*node, key));
+      return node->slots.empty() ? nullptr : node;
     }
     const std::uint32_t bit = bit_of(hash, shift);
-    if (copy->leaf_bits & bit) {
-      copy->slots.erase(copy->slots.begin() + copy->leaf_place(bit));
-      copy->leaf_bits &= ~bit;
+    if (node->leaf_bits & bit) {
+      node->slots.erase(node->slots.begin() + node->leaf_place(bit));
+      node->leaf_bits &= ~bit;
     } else {
-      erase_child(*copy, bit,
-                  erase_in(*node.child(node.child_place(bit)), key, hash, shift + bits_a_level));
+      erase_child(*node, bit,
+                  erase_in(node->slots[node->child_place(bit)], key, hash, shift + bits_a_level));
     }
-    return copy->slots.empty() ? nullptr : copy;
+    return node->slots.empty() ? nullptr : node;
   }
   static void erase_child(Node& node, std::uint32_t bit, NodePointer replacement) {
     const auto child = node.slots.begin() + node.child_place(bit);

@@ -103,6 +103,7 @@ void Catalog::change_routes(const BindingInfo& binding, bool add) {
   ExchangeRecord changed = *record;
   const auto fields = header_fields(binding.arguments.parsed());
   const routing::Binding route{target_of(binding), binding.routing_key, fields, binding.hash_id};
+  tables_.exchanges.erase({binding.vhost, binding.source});  // so that the routes change in place
   if (add)
     changed.bindings.add(route);
   else
