@@ -70,7 +70,14 @@ void EpochEditor::on_stream_added(QueueId stream) {
   if (epochs_.latest != 0) epochs_.streams.put(StreamEpochs{stream, {{epochs_.latest, {}}}});
 }
 
+// A later stream with its name gets a higher epoch, so that consumers go back to its start. A
+// recovery has raised the epoch already, and is identified by it.
 void EpochEditor::on_queue_removed(QueueId queue) {
+  const StreamEpochs* own = epochs_.streams.find(queue);
+  if (tables_.level >= leader_epochs_level && tables_.topics.streams.find(queue) != nullptr &&
+      (own != nullptr ? own->starts.back().epoch : 0) == epochs_.latest &&
+      epochs_.truncations.empty())
+    raise(Stamp(), 0);
   epochs_.streams.erase(queue);
   epochs_.truncations.erase(queue);
 }
