@@ -1,20 +1,35 @@
 #include "broker/queue/stream/stream_aborts.h"
 
+#include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace warren::queue {
 
 namespace {
 
-constexpr int abort_steps_per_entry = 4;
+// Unfinished aborts leave half of an entry's budget to its markers.
+constexpr std::uint64_t resumed_pages_per_entry = 4, aborted_pages_per_entry = 8;
+constexpr std::uint64_t max_abort_steps_per_page = 64;
 
 }  // namespace
+
+bool StreamAborts::has_budget(EntryIndex entry, std::uint64_t pages) {
+  if (std::exchange(entry_, entry) != entry) rows_in_entry_ = 0;
+  return rows_in_entry_ < pages * pages_.page_rows();
+}
 
 // The oldest abort comes first, because it holds the stable offset. Retention may have dropped any
 // of its rows.
 void StreamAborts::step(QueueRecord& record, EntryIndex entry, Effects& effects) {
   if (record.transactions->aborts().empty()) return;
+  if (!has_budget(entry, aborted_pages_per_entry)) return update(record);
   const auto [transaction, left] = *record.transactions->aborts().begin();
+  // A change packs all later rows of its page again.
+  const std::uint64_t page = pages_.page_rows();
+  const std::uint64_t later = std::min<std::uint64_t>(
+      record.messages.top().next.value - left.first.value, record.messages.rows());
+  rows_in_entry_ += std::min(page, later + 1 + (page / max_abort_steps_per_page));
   std::vector<log::RowChange> changes;
   Ordinal reached = left.end;
   std::uint64_t visited = 0;
@@ -35,7 +50,7 @@ void StreamAborts::step(QueueRecord& record, EntryIndex entry, Effects& effects)
 }
 
 void StreamAborts::resume(EntryIndex entry, Effects& effects) {
-  for (int steps = 0; steps < abort_steps_per_entry && has_work(); ++steps)
+  while (has_work() && has_budget(entry, resumed_pages_per_entry))
     step(*queues_.find(*streams_.begin()), entry, effects);
 }
 

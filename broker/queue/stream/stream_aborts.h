@@ -18,6 +18,7 @@ class StreamAborts {
   StreamAborts(QueueTable& queues, const log::PageStore& pages) : queues_(queues), pages_(pages) {}
 
   // Takes one step, which finishes most aborts. `entry` is the one that is being applied.
+  // Once that entry has changed a few pages, the step is left to later ones.
   void step(QueueRecord& record, EntryIndex entry, Effects& effects);
   // Takes a few steps in the streams that have work left.
   void resume(EntryIndex entry, Effects& effects);
@@ -28,9 +29,13 @@ class StreamAborts {
   void remove(QueueId stream) { streams_.erase(stream); }
 
  private:
+  bool has_budget(EntryIndex entry, std::uint64_t pages);
+
   QueueTable& queues_;
   const log::PageStore& pages_;
   std::set<QueueId> streams_;
+  EntryIndex entry_;
+  std::uint64_t rows_in_entry_ = 0;  // estimates the work of the steps in `entry_`
 };
 
 }  // namespace warren::queue
