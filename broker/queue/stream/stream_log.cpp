@@ -13,6 +13,15 @@ namespace {
 // A large message or a long pause can put many messages over a limit at once. Dropping them must
 // not block the group, so the rest is dropped by later entries.
 constexpr std::size_t max_drops_per_step = 4096;
+// Transactions without records must not let a stream grow without bound.
+constexpr std::uint64_t max_rows_behind_newest_batch = 10'000;
+
+// Markers do not replace the newest batch, or a large one would be dropped by its own commit.
+bool is_newest_before_markers(const QueueRecord& record, const log::Row& first) {
+  return first.stored_records() > 0 && record.messages.size() == first.stored_records() &&
+         record.messages.rows() <= max_rows_behind_newest_batch &&
+         last_row(record).value_or(first).kind == log::RowKind::marker;
+}
 
 }  // namespace
 
@@ -94,7 +103,8 @@ std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& 
     const bool is_newest = record.messages.rows() == 1;
     const bool too_old = age_limit.excludes(*first) && (!is_newest || retention.may_become_empty);
     const bool too_much =
-        record.messages.size() > max_messages || record.messages.octets() > max_bytes;
+        (record.messages.size() > max_messages || record.messages.octets() > max_bytes) &&
+        !is_newest_before_markers(record, *first);
     if (!too_old && (!too_much || is_newest) && first->end() > record.stream->first()) break;
     if (has_holds() && holds_.keeps(record.id, first->offset, now, record.messages.octets())) break;
     drop(record, message_of(*first), effects);
