@@ -230,7 +230,13 @@ std::optional<ListedProducer> SequencedProducers::describe(QueueId stream, std::
                         now.value - std::min(now, producer.written).value};
 }
 
+void SequencedProducers::refuse_new_in(std::vector<QueueId> streams) {
+  refusing_ = std::move(streams);
+  std::ranges::sort(refusing_);
+}
+
 bool SequencedProducers::has_room(QueueId stream) const {
+  if (std::ranges::binary_search(refusing_, stream)) return false;
   const auto count = counts_.find(stream);
   return size() < max_per_group && (count == counts_.end() || count->second < max_per_stream);
 }

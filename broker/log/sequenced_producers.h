@@ -63,6 +63,14 @@ class SequencedProducers {
   }
   void remove_stream(QueueId stream);
 
+  // Until the next call, these streams have no room for new producers. Each log entry names its
+  // own, so they are not part of a snapshot.
+  void refuse_new_in(std::vector<QueueId> streams);
+
+  bool contains(QueueId stream, std::uint64_t producer_id) const {
+    return producers_.contains(Key{stream, producer_id});
+  }
+  const absl::btree_map<QueueId, std::size_t>& counts() const { return counts_; }
   std::size_t size() const { return producers_.size(); }
   std::size_t memory_bytes() const;
 
@@ -135,7 +143,8 @@ class SequencedProducers {
   absl::btree_set<std::pair<Stamp, Key>> by_age_;
   absl::btree_map<QueueId, std::size_t> counts_;
   std::size_t open_count_ = 0;
-  std::vector<Key> changed_;  // or forgotten; a key may be listed twice
+  std::vector<QueueId> refusing_;  // sorted
+  std::vector<Key> changed_;       // or forgotten; a key may be listed twice
 };
 
 }  // namespace warren::log

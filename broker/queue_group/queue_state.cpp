@@ -294,6 +294,7 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
   std::size_t discarded = applied.queues.discarded_copies.size();
   if (entry->enables_stream_timers) machine_.enable_stream_timers();
   if (entry->stores_arrivals) machine_.store_arrivals();
+  machine_.sequenced_producers().refuse_new_in(std::move(entry->refuses_producers));
   machine_.follow_policies(entry->policies_at);
   for (const auto& [queue, settings] : *creates) {
     machine_.create(queue, settings, applied.queues);

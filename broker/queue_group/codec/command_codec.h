@@ -116,6 +116,8 @@ struct QueueEntry {
   std::vector<queue::UseFact> uses;
   bool enables_stream_timers = false;
   bool stores_arrivals = false;  // see queue::QueueTable::store_arrivals()
+  // This entry adds no sequenced producer to these streams. Needs feature level 5.
+  std::vector<QueueId> refuses_producers;
 
   // True if the entry has anything other than batches.
   bool has_facts() const {

@@ -315,6 +315,8 @@ std::optional<const char*> get_own(const proto::EntryHeader& h, QueueEntry& out)
   out.forget_removed = CatalogIndex(h.forget_removed());
   for (std::uint64_t queue : h.consumed_queue())
     out.consumed.push_back(QueueId(queue));
+  for (std::uint64_t stream : h.refuses_producers())
+    out.refuses_producers.emplace_back(stream);
   if (!get_drops(h, out.drops)) return "expelled messages";
   if (!get_returns(h, out.returns)) return "returned messages";
   Delta number;
@@ -381,6 +383,8 @@ std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry) {
   }
   header.set_policies_at(entry.policies_at.value);
   if (entry.stores_arrivals) header.set_stores_arrivals(true);
+  for (QueueId stream : entry.refuses_producers)
+    header.add_refuses_producers(stream.value);
   put_own(entry, header);
   std::size_t octets = 0;
   bool compressed = false;

@@ -30,6 +30,13 @@ class EntriesInFlight {
   }
   std::size_t enqueues() const { return enqueues_; }
 
+  // Counts a command of the entry under construction that may add a sequenced producer.
+  void add_producer() {
+    ++building_.producers;
+    ++producers_;
+  }
+  std::size_t producers() const { return producers_; }
+
   // Counts one message of the entry under construction for its queue.
   void add(QueueId queue, std::uint64_t octets) {
     for (queue::Load* load : {&building_.loads[queue], &coming_[queue]}) {
@@ -52,6 +59,7 @@ class EntriesInFlight {
     for (; !entries_.empty() && entries_.front().index <= through; entries_.pop_front()) {
       awaited_ -= entries_.front().brings.awaited;
       enqueues_ -= entries_.front().brings.enqueues;
+      producers_ -= entries_.front().brings.producers;
       for (const auto& [queue, load] : entries_.front().brings.loads) {
         auto coming = coming_.find(queue);
         coming->second.messages -= load.messages;
@@ -65,7 +73,7 @@ class EntriesInFlight {
   using Loads = std::map<QueueId, queue::Load>;
   struct Brings {
     std::uint64_t awaited = 0;
-    std::size_t enqueues = 0;
+    std::size_t enqueues = 0, producers = 0;
     Loads loads;
   };
   struct Entry {
@@ -77,7 +85,7 @@ class EntriesInFlight {
   Brings building_, built_;
   Loads coming_;
   std::uint64_t awaited_ = 0;
-  std::size_t enqueues_ = 0;
+  std::size_t enqueues_ = 0, producers_ = 0;
 };
 
 }  // namespace warren::queue_group

@@ -57,6 +57,7 @@ Verdicts Resolver::resolve(SessionId session, const DecodedBatch& batch, QueueEn
   Verdicts verdicts;
   std::uint32_t position = 0, target = 0;
   for (const queue::ClientCommand& command : batch.commands) {
+    if (shares_.is_needed()) shares_.resolve(command, reconciler_.snapshot(), entry);
     if (const auto* publish = std::get_if<queue::Publish>(&command)) {
       for (QueueId queue : publish->queues) {
         if (is_full(queue, *publish, entry)) verdicts.full.push_back(target);

@@ -10,6 +10,7 @@
 
 #include "broker/queue/dispatch/dispatcher.h"
 #include "broker/queue_group/leader/entries_in_flight.h"
+#include "broker/queue_group/leader/producer_shares.h"
 #include "broker/queue_group/leader/reconciler.h"
 
 namespace warren::queue_group {
@@ -40,6 +41,7 @@ class Resolver {
   queue::Dispatcher& dispatcher_;
   Reconciler& reconciler_;
   EntriesInFlight& in_flight_;
+  ProducerShares shares_{machine_.sequenced_producers(), in_flight_};
   // Messages that the next entry enqueues.
   std::map<std::pair<QueueId, queue::LevelNumber>, std::uint64_t> enqueued_;
   // Set within a transaction's work: `enqueued_` before it.

@@ -22,12 +22,13 @@ ProduceError produce_error_of(log::BatchRefusal refusal) {
               "the partition does not know this producer, and the batch is not its first one; "
               "send all unacknowledged batches again, in order"};
     case many_producers:
-      return {ErrorCode::not_enough_replicas,
-              fmt::format("too many idempotent producers have written within the last hour (at "
-                          "most {} for a partition, and {} for all partitions of its Raft group); "
-                          "reuse producers, or wait",
-                          log::SequencedProducers::max_per_stream,
-                          log::SequencedProducers::max_per_group)};
+      return {
+          ErrorCode::not_enough_replicas,
+          fmt::format(
+              "too many idempotent producers have written within the last hour (at "
+              "most {} for a partition, and {} for all partitions of its Raft group, of "
+              "which a vhost gets four fifths of what the others leave); reuse producers, or wait",
+              log::SequencedProducers::max_per_stream, log::SequencedProducers::max_per_group)};
     case gap:
       return {ErrorCode::out_of_order_sequence_number,
               "the batch does not follow the last one that its producer has stored"};
