@@ -14,7 +14,7 @@ using metrics::Length;
 using metrics::Period;
 
 constexpr std::size_t looks_a_turn = 1000;
-constexpr Milliseconds ignored_acks_log_interval{10'000};  // for each lane
+constexpr Milliseconds queue_warning_interval{10'000};  // for each lane and kind of warning
 
 void set_lengths(metrics::Meter<Length>& meter, const queue::QueueCounts& counts, Period period) {
   meter.set(Length::all, period,
@@ -58,6 +58,7 @@ class QueueWatch::OfLane {
   void on_change(QueueId queue);
   void count_deaths(GroupId group, std::span<const queue::Death> died);
   void count_ignored(const queue::IgnoredAcks& acks);
+  void report_undecided(QueueId id);
   void look();
   void note(Watched& queue, const queue::QueueCounts& counts, Period period) const;
 
@@ -70,7 +71,7 @@ class QueueWatch::OfLane {
   std::optional<runtime::Timer> timer_;  // made on the lane's reactor
   metrics::Deaths deaths_{};
   std::uint64_t ignored_acks_ = 0;
-  BootTime next_ignored_acks_log_{0};
+  BootTime next_ignored_acks_log_{0}, next_undecided_log_{0};
 };
 
 QueueWatch::OfLane::Watched& QueueWatch::OfLane::watched(QueueId queue) {
@@ -94,6 +95,8 @@ void QueueWatch::OfLane::on_applied(GroupId group, const queue::Effects& effects
     count_deaths(group, effects.died);
     for (const queue::IgnoredAcks& acks : effects.ignored_acks)
       count_ignored(acks);
+    for (QueueId queue : effects.undecided)
+      report_undecided(queue);
   }
   for (QueueId queue : effects.removed)
     queues_.erase(queue);
@@ -145,7 +148,7 @@ void QueueWatch::OfLane::count_ignored(const queue::IgnoredAcks& acks) {
   ignored_acks_ += acks.count;
   const BootTime now = lane_.reactor().now();
   if (now < next_ignored_acks_log_) return;
-  next_ignored_acks_log_ = now + ignored_acks_log_interval;
+  next_ignored_acks_log_ = now + queue_warning_interval;
   const catalog::NodeInfo* node = catalog.node(acks.session.node);
   runtime::log_warning(
       "queue '{}' in vhost '{}' ignored {} acknowledgement(s) from a consumer on node {}: the "
@@ -153,6 +156,18 @@ void QueueWatch::OfLane::count_ignored(const queue::IgnoredAcks& acks) {
       "and "
       "may be processed twice. warren_acks_ignored_total counts further cases",
       queue->name, queue->vhost, acks.count, node == nullptr ? "unknown" : node->name);
+}
+
+void QueueWatch::OfLane::report_undecided(QueueId id) {
+  const catalog::QueueInfo* queue = lane_.sessions().leaders().catalog->queue(id);
+  const BootTime now = lane_.reactor().now();
+  if (queue == nullptr || now < next_undecided_log_) return;
+  next_undecided_log_ = now + queue_warning_interval;
+  runtime::log_warning(
+      "queue '{}' in vhost '{}' discarded a message with the header x-prepare-id, because it was "
+      "neither committed nor rolled back in time. If the header is the application's own data, "
+      "rename it. Further cases in the next 10 seconds may not be logged",
+      queue->name, queue->vhost);
 }
 
 void QueueWatch::OfLane::look() {

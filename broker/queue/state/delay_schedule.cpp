@@ -105,6 +105,7 @@ std::size_t DelaySchedule::ask_publishers(QueueRecord& record, Stamp now, std::s
     const auto message = record.prepared->take_due(now, dead_letters_.next_number());
     if (message->questions == 0) {
       discard(record, message->id, effects);
+      effects.undecided.push_back(record.id);
       continue;
     }
     bodies_.add_reference(message->id);
