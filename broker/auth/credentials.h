@@ -34,6 +34,8 @@ struct Credentials {
   // With Proof::certificate: RabbitMQ's spelling of the name in `user`, if that differs.
   std::string other_spelling{};
   ScramProof scram{};  // with Proof::scram
+  // They come from a web session, which began with a successful login, so they are not a guess.
+  bool is_from_session = false;
   bool operator==(const Credentials&) const = default;
 };
 

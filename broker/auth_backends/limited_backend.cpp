@@ -25,6 +25,7 @@ constexpr Milliseconds max_login_wait{10000};  // the default handshake_timeout
 
 // Tokens cannot be guessed, and the tokens of different users arrive under the same name.
 bool may_be_a_guess(const auth::Credentials& credentials) {
+  if (credentials.is_from_session) return false;
   return credentials.proof == auth::Proof::scram ||
          (credentials.proof == auth::Proof::password && !looks_like_token(credentials.password));
 }

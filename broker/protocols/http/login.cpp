@@ -57,8 +57,8 @@ bool accepts_catalog_users(const config::AuthSettings& settings) {
   return backends.empty() || std::ranges::any_of(backends, is_internal);
 }
 
-// A password of the catalog is verified without the chain. Its limit on failed logins would let
-// anyone behind the same proxy sign the user out by guessing.
+// A password of the catalog is verified without the chain. Other passwords skip only its limit on
+// failed logins, which would let anyone behind the same proxy sign the user out by guessing.
 awaitable<LoginResult> verify_session(const Context& context, const Session& session,
                                       const net::ConnectionInfo& connection) {
   // The session may have begun on another node, or before the setting was changed.
@@ -72,7 +72,9 @@ awaitable<LoginResult> verify_session(const Context& context, const Session& ses
       auth::verify_password(session.credentials.password, user->password_hash,
                             user->hashing_algorithm))
     co_return management_user(auth::find_identity(catalog.get(), user->name));
-  co_return co_await log_in_with(context, session.credentials, connection, Counted::no);
+  auth::Credentials credentials = session.credentials;
+  credentials.is_from_session = true;
+  co_return co_await log_in_with(context, credentials, connection, Counted::no);
 }
 
 // A refusal ends the session. Otherwise it would return if the password did, and each request would
