@@ -75,6 +75,10 @@ class BufferedStream {
   void pause();
   // For use while memory for output is scarce: estimates the bytes that a write would take at once.
   std::size_t scarce_send_room();
+  std::size_t kernel_bytes() {
+    return stream_.unread_bytes().value_or(0) + stream_.unacknowledged_bytes().value_or(0);
+  }
+  void reset_on_close() { stream_.reset_on_close(); }
   void shutdown_send();
   void close();
 

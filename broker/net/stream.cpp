@@ -166,6 +166,11 @@ void Stream::shutdown_send() {
   transport_.shutdown_send();
 }
 
+void Stream::reset_on_close() {
+  boost::system::error_code ignored;
+  transport_.socket().set_option(Socket::linger(true, 0), ignored);
+}
+
 void Stream::close() {
   transport_.close();
 }

@@ -81,6 +81,8 @@ class Stream {
   std::size_t limit_unsent_bytes(int limit);
 
   void shutdown_send();
+  // Makes close() reset the connection, so that the kernel frees its unsent bytes at once.
+  void reset_on_close();
   // Pending and later operations fail.
   void close();
   bool is_open() const { return transport_.is_open(); }

@@ -28,6 +28,13 @@ std::uint64_t resident_octets() {
   return resident * page_size();
 }
 
+std::uint64_t anonymous_bytes() {
+  std::ifstream statm("/proc/self/statm");
+  std::uint64_t total = 0, resident = 0, of_files = 0;
+  statm >> total >> resident >> of_files;
+  return (resident - std::min(resident, of_files)) * page_size();
+}
+
 void release_free_memory() {
   if (mallctl != nullptr)
     mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);  // 4096: all of them

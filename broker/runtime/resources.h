@@ -9,6 +9,8 @@ namespace warren::runtime {
 
 // Of this process; 0: not to be had.
 std::uint64_t resident_octets();
+// The resident memory without mapped files, which the system can drop.
+std::uint64_t anonymous_bytes();
 // Gives what is free but still resident back to the system. Takes milliseconds.
 void release_free_memory();
 // Of the machine, or what its control groups (a container's, a service's) leave to this process.

@@ -55,6 +55,8 @@ class Channel final : private GroupSink {
 
   const Transactor& transactor() const { return transactor_; }
   const ChannelStats& stats() const { return stats_; }
+  // The memory of its uncommitted publishes and its waiting deliveries.
+  std::size_t held_bytes() const { return transactor_.held_bytes() + deliverer_.held_bytes(); }
 
   bool is_open() const { return sequencer_.is_open(); }
   // True while a call waits for the cluster, or a call or publish waits for the user's authorizer.

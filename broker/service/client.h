@@ -91,6 +91,7 @@ class Client {
   // Returns ClientSink::may_skip_ticks().
   bool on_tick(BootTime now);
   void end(const Error& why) { sink_.on_ended(why); }
+  ClientSink& sink() { return sink_; }
 
  private:
   template <typename Each>

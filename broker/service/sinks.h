@@ -45,6 +45,11 @@ class ClientSink {
   // Adds the protocol's fields and its channels to a listing. The name, the user and the vhost are
   // already set. Never called for an internal client.
   virtual void describe(const ListingRequest&, ClientDescription&) const {}
+  // The memory of the connection's input and output, in this process and in the kernel.
+  virtual std::size_t buffered_bytes() { return 0; }
+  virtual std::size_t kernel_bytes() { return 0; }
+  // Ends the connection, because the node needs its memory.
+  virtual void evict(const Error& why) { on_ended(why); }
 };
 
 class ChannelSink {

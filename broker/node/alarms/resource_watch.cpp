@@ -64,6 +64,7 @@ ResourceWatch::ResourceWatch(const Parts& parts, const config::Settings& setting
       health_(parts.health),
       contexts_(parts.contexts) {
   place_marks();
+  guard_ = std::make_unique<MemoryGuard>(*contexts_);
 }
 
 // The disk alarm clears above its threshold, by more than the normal variation in the size of the
@@ -92,6 +93,7 @@ void ResourceWatch::set_limits(http::ResourceLimits limits, Done<http::ResourceL
 }
 
 void ResourceWatch::stop() {
+  guard_.reset();
   reactor_.post([self = shared_from_this()] {
     self->timer_.reset();
     self->tick_timer_.reset();

@@ -13,6 +13,7 @@
 #include "broker/config/settings.h"
 #include "broker/inspect/node/node_inspector.h"
 #include "broker/node/alarms/alarm_exchange.h"
+#include "broker/node/alarms/memory_guard.h"
 #include "broker/node/health.h"
 #include "broker/node/store/disk_backend.h"
 #include "broker/node/store/store_disk.h"
@@ -65,6 +66,7 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   const std::shared_ptr<service::ReactorContexts> contexts_;
   std::unique_ptr<runtime::Timer> timer_, tick_timer_;
   std::shared_ptr<AlarmExchange> exchange_;
+  std::unique_ptr<MemoryGuard> guard_;
   runtime::Watermark memory_{0, 0};
   runtime::Watermark disk_{0, 0};  // measures the space still needed to clear the alarm
   runtime::MemoryRetention retention_;

@@ -24,6 +24,7 @@ class BoundedOutput {
 
   std::size_t size() const { return stream_.output().size(); }
   std::uint64_t sent_bytes() const { return stream_.output().sent_bytes(); }
+  std::size_t charged_bytes() const { return memory_.bytes(); }
   bool is_stalled() const { return stream_.output().is_stalled(); }
   // False once nothing can reach the client.
   bool is_open() const { return stream_.output().is_open(); }

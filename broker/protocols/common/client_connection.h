@@ -179,6 +179,22 @@ class ClientConnection : public net::Connection,
   bool wants_parts() const final { return output_.wants_parts(); }
   std::size_t body_room() const final { return output_.body_room(); }
 
+  // An input buffer of the ordinary size shrinks by itself, unless it has unread bytes.
+  std::size_t buffered_bytes() final {
+    const net::InputBuffer& input = stream_.input();
+    const bool is_large = input.capacity() > settings_->read_buffer_bytes;
+    return (is_large ? input.capacity() : input.unread().size()) + output_.charged_bytes();
+  }
+  std::size_t kernel_bytes() final { return stream_.kernel_bytes(); }
+  // The client gets the error, unless that would wait behind the output. A second call closes the
+  // socket in any case.
+  void evict(const Error& why) final {
+    if (closing_.is_open() && output_.size() < service::uncharged_bytes) return on_ended(why);
+    runtime::log_warning("{}: {}", log_name(), why.text);
+    stream_.reset_on_close();
+    close();
+  }
+
   void count(metrics::ByteDirection direction, std::uint64_t total) {
     const std::uint64_t more = total - traffic_.value(direction);
     if (more == 0) return;

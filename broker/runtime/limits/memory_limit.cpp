@@ -49,4 +49,24 @@ std::optional<std::uint64_t> control_group_memory_limit(const fs::path& root) {
   return lowest;
 }
 
+fs::path socket_memory_file(const fs::path& root) {
+  fs::path file;
+  std::uint64_t lowest = no_limit;
+  for (const ControlGroup& group : control_groups("memory", root)) {
+    const std::uint64_t before = lowest;
+    if (group.version2) take_limits_of(lowest, group.directory, true);
+    if (lowest < before) file = group.directory / "memory.stat";
+  }
+  return file;
+}
+
+std::uint64_t socket_memory_bytes(const fs::path& file) {
+  if (file.empty()) return 0;
+  std::ifstream statistics(file);
+  std::string name;
+  for (std::uint64_t value = 0; statistics >> name >> value;)
+    if (name == "sock") return value;
+  return 0;
+}
+
 }  // namespace warren::runtime

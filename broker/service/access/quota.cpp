@@ -20,6 +20,7 @@ Result<void> Quota::open(const catalog::Snapshot& catalog, const std::string& us
                          const std::string& vhost) {
   CHECK(!opened_);
   requested_ = true;
+  if (auto room = memory_.check_growth("connections"); !room) return room;
   const auto of_vhost = catalog.limit(LimitOf::vhost, vhost, "max-connections");
   if (!usage_->take(Used::connections_of_vhost, vhost, of_vhost))
     return fail(ReplyCode::not_allowed,
@@ -41,6 +42,7 @@ Result<void> Quota::open(const catalog::Snapshot& catalog, const std::string& us
 }
 
 Result<void> Quota::open_channel(const catalog::Snapshot& catalog) {
+  if (auto room = memory_.check_growth("channels"); !room) return room;
   const auto limit = catalog.limit(LimitOf::user, user_, "max-channels");
   if (!usage_->take(Used::channels_of_user, user_, limit))
     return fail(ReplyCode::not_allowed,

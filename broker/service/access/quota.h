@@ -9,28 +9,32 @@
 #include "broker/base/result.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/metrics/usage.h"
+#include "broker/service/memory/memory_budget.h"
 
 namespace warren::service {
 
 class Quota {
  public:
-  explicit Quota(std::shared_ptr<metrics::Usage> usage) : usage_(std::move(usage)) {}
+  // `memory` outlives it.
+  Quota(std::shared_ptr<metrics::Usage> usage, const MemoryBudget& memory)
+      : usage_(std::move(usage)), memory_(memory) {}
   ~Quota();
   Quota(const Quota&) = delete;
   Quota& operator=(const Quota&) = delete;
 
-  // Counts the connection itself. Call once. Errors: 530, a limit is reached.
+  // Counts the connection itself. Call once. Errors: 530, a limit is reached; 506, no memory.
   Result<void> open(const catalog::Snapshot& catalog, const std::string& user,
                     const std::string& vhost);
   bool is_open() const { return opened_; }
   bool was_refused() const { return requested_ && !opened_; }
-  // Counts one more channel. Error: 530.
+  // Counts one more channel. Errors: the same.
   Result<void> open_channel(const catalog::Snapshot& catalog);
   // Lowers the channel count to `count`.
   void keep_channels(std::size_t count);
 
  private:
   const std::shared_ptr<metrics::Usage> usage_;
+  const MemoryBudget& memory_;
   std::string user_, vhost_;
   bool requested_ = false, opened_ = false;
   std::size_t channels_ = 0;

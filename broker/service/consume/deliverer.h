@@ -40,6 +40,7 @@ class Deliverer final : public CreditSink {
   peers::ReplyStatus take_reply(std::string_view consumer, const queue::Content* content);
 
   const Fifo<queue::Delivery>& withheld() const { return withheld_; }
+  std::size_t held_bytes() const { return withheld_memory_.bytes(); }
   void deliver_withheld();
   void pause() { paused_ = true; }
   void resume();

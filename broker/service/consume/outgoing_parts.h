@@ -33,6 +33,7 @@ class OutgoingParts {
       : write_(std::move(write)), tails_(budget, Pool::output), fetches_(budget, Pool::fetches) {}
 
   bool busy(ChannelNumber channel) const { return bodies_.contains(channel); }
+  std::size_t held_bytes() const { return tails_.bytes(); }
   void send(ChannelNumber channel, OutgoingBody body);
 
   // next_wanted() returns each part to fetch once, or nothing if enough fetches are in flight.

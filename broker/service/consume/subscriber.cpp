@@ -142,7 +142,7 @@ Result<void> Subscriber::check_room(const std::string& tag, bool taken) const {
   if (consumers_.by_tag().size() >= most)
     return fail(ReplyCode::not_allowed,
                 fmt::format("reached maximum ({}) of consumers per channel", most));
-  return {};
+  return client_.context().memory()->check_growth("consumers");
 }
 
 Result<void> Subscriber::subscribe_to_replies(const Subscription& wanted,

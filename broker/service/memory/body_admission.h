@@ -39,6 +39,7 @@ class BodyAdmission {
   bool waits() const { return state_ == State::waiting; }
   // It holds memory that others may be waiting for.
   bool is_excessive() const { return charge_.is_excessive(); }
+  std::size_t held_bytes() const { return charge_.bytes() + interleaved_.bytes(); }
 
  private:
   enum class State : std::uint8_t { uncharged, waiting, admitted };

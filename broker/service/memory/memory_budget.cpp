@@ -1,5 +1,7 @@
 #include "broker/service/memory/memory_budget.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace warren::service {
@@ -13,6 +15,8 @@ struct Limits {
 constexpr std::uint64_t shares = 32, client_shares = 11;
 // For all pools together, above their soft limits. One pool at its hard limit does not use it up.
 constexpr std::uint64_t reserve_shares = 14;
+// The highest hard limit while memory is critical. No soft limit is above it.
+constexpr std::uint64_t critical_shares = 2;
 
 constexpr Limits limits_of(Pool pool) {
   switch (pool) {
@@ -47,6 +51,13 @@ constexpr Limits limits_of(Pool pool) {
 
 }  // namespace
 
+Result<void> MemoryBudget::check_growth(const char* objects) const {
+  if (!is_critical()) return {};
+  return fail(ReplyCode::resource_error,
+              fmt::format("the node is almost out of memory and accepts no new {}: try again later",
+                          objects));
+}
+
 bool MemoryBudget::is_full(Pool pool) const {
   return used(pool) >= watermark() / shares * limits_of(pool).soft;
 }
@@ -74,7 +85,9 @@ std::uint64_t MemoryBudget::room(Pool pool) const {
 }
 
 std::uint64_t MemoryBudget::room_alone(Pool pool) const {
-  const std::uint64_t limit = watermark() / shares * limits_of(pool).hard;
+  const std::uint64_t hard = limits_of(pool).hard;
+  const std::uint64_t limit =
+      watermark() / shares * (is_critical() ? std::min(hard, critical_shares) : hard);
   return limit - std::min(limit, used(pool));
 }
 

@@ -11,6 +11,8 @@
 #include <memory>
 #include <utility>
 
+#include "broker/base/result.h"
+
 namespace warren::service {
 
 enum class Pool : std::uint8_t {
@@ -46,6 +48,12 @@ class MemoryBudget {
   void set_alarm_due_to_output(bool due) {
     alarm_due_to_output_.store(due, std::memory_order_relaxed);
   }
+  // True while the process is close to the size at which the system would kill it. The pools then
+  // stop growing, and so does everything that calls check_growth().
+  void set_critical(bool critical) { is_critical_.store(critical, std::memory_order_relaxed); }
+  bool is_critical() const { return is_critical_.load(std::memory_order_relaxed); }
+  // Precedes the creation of `objects` that no pool counts, such as "channels". Error: 506.
+  Result<void> check_growth(const char* objects) const;
 
   std::uint64_t used(Pool pool) const {
     return used_[std::to_underlying(pool)].load(std::memory_order_relaxed);
@@ -75,7 +83,7 @@ class MemoryBudget {
   friend class Charge;
 
   std::atomic<std::uint64_t> watermark_{384u << 20};
-  std::atomic<bool> alarm_due_to_output_{false};
+  std::atomic<bool> alarm_due_to_output_{false}, is_critical_{false};
   std::array<std::atomic<std::uint64_t>, pool_count> used_{};
 };
 

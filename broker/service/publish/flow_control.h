@@ -34,6 +34,10 @@ class FlowControl {
   void let_leave();
 
   BodyAdmission& bodies() { return bodies_; }
+  // The memory that the client's disconnection would free.
+  std::size_t held_bytes() const {
+    return bodies_.held_bytes() + waiting_.bytes() + backlog_.bytes();
+  }
   // These adjust three byte counts: messages waiting to be routed, uncommitted body parts, and
   // frames queued behind a synchronous call. A negative value subtracts.
   void add_waiting(std::int64_t bytes);

@@ -38,6 +38,7 @@ class Transactor {
   void keep(const Handed& handed, queue::SettleKind kind);
   Result<void> commit(const Then<>& then);
   void roll_back();
+  std::size_t held_bytes() const { return load_ ? load_->memory.bytes() : 0; }
 
   void on_outcome(std::uint64_t number, queue::OutcomeCode code);
   void on_tick(BootTime now);

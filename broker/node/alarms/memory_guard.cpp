@@ -1,0 +1,85 @@
+#include "broker/node/alarms/memory_guard.h"
+
+#include <pthread.h>
+
+#include <atomic>
+#include <condition_variable>
+#include <cstdint>
+#include <mutex>
+
+#include "broker/runtime/limits/memory_limit.h"
+#include "broker/runtime/log.h"
+#include "broker/runtime/resources.h"
+#include "broker/runtime/system_clock.h"
+#include "broker/service/memory/eviction.h"
+
+namespace warren {
+
+// One reactor's part of an eviction. Its task may run late, and then uses the newest sizes.
+struct MemoryGuard::Target {
+  void evict() {
+    if (bytes > 0) service::evict_largest_clients(*context, {bytes, least_bytes, counts_sockets});
+    // The pause lets the measurements show the effect.
+    next_eviction = runtime::boot_now() + Milliseconds(50);
+  }
+
+  const std::shared_ptr<service::ReactorContext> context;
+  const bool counts_sockets;
+  std::atomic<std::uint64_t> bytes{0}, least_bytes{0};
+  std::atomic<BootTime> next_eviction{BootTime(0)};
+};
+
+MemoryGuard::MemoryGuard(const service::ReactorContexts& contexts)
+    : budget_(contexts.all().front()->memory()),
+      socket_file_(runtime::socket_memory_file()),
+      pressure_(runtime::memory_octets()) {
+  for (const std::shared_ptr<service::ReactorContext>& context : contexts.all())
+    targets_.push_back(std::make_shared<Target>(context, !socket_file_.empty()));
+  if (pressure_.available_bytes() > 0)
+    thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+}
+
+void MemoryGuard::run(const std::stop_token& stop) {
+  pthread_setname_np(pthread_self(), "memory");
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any stopped;
+  while (!stop.stop_requested())
+    stopped.wait_for(lock, stop, check(), [] { return false; });
+}
+
+Milliseconds MemoryGuard::check() {
+  const BootTime now = runtime::boot_now();
+  const std::uint64_t watermark = budget_->watermark();
+  const std::uint64_t of_sockets = runtime::socket_memory_bytes(socket_file_);
+  std::uint64_t used = runtime::anonymous_bytes() + of_sockets;
+  if (budget_->is_critical() || used > pressure_.critical_bytes(watermark)) {
+    runtime::release_free_memory();
+    used = runtime::anonymous_bytes() + of_sockets;
+    // The limit of a running container can be raised.
+    if (now >= limit_read_at_ + Milliseconds(1000)) {
+      limit_read_at_ = now;
+      pressure_.set_available_bytes(runtime::memory_octets());
+    }
+  }
+  const runtime::MemoryPressure::Verdict verdict = pressure_.update(now, {used, watermark});
+  const bool was_critical = budget_->is_critical();
+  budget_->set_critical(verdict.is_critical);
+  for (const std::shared_ptr<Target>& target : targets_) {
+    if (verdict.excess_bytes > 0) target->least_bytes = verdict.least_bytes;
+    target->bytes = verdict.excess_bytes / targets_.size();
+    if (verdict.excess_bytes == 0 || now < target->next_eviction.load()) continue;
+    target->next_eviction = BootTime::max();
+    target->context->reactor().post([target] { target->evict(); });
+  }
+  if (verdict.is_critical && !was_critical)
+    runtime::log_warning(
+        "memory is critical: {} of {} MiB are used. The node refuses new connections and objects, "
+        "and may close its largest connections. Reduce the load, or give the node more memory",
+        used >> 20, pressure_.available_bytes() >> 20);
+  else if (was_critical && !verdict.is_critical)
+    runtime::log_info("memory is no longer critical: {} MiB are used", used >> 20);
+  return verdict.next_check;
+}
+
+}  // namespace warren
