@@ -39,6 +39,9 @@ Checked<std::uint64_t> GroupCopier::list(queue::BackupRead::What what) {
     request.cursor = page->cursor;
     const auto newest = listing_->add(page->data);
     if (!newest) return std::unexpected(newest.error());
+    if (what == queue::BackupRead::What::all)
+      for (ByteReader in(page->data); !in.at_end();)
+        early_offsets_.add(*queue::IndexRecord::decode(in));  // the listing has checked them
     // Newer messages are listed without a rest, because the listing must overtake the publishers.
     if (*newest <= began_at) throttle_.rest();
   } while (!request.cursor.empty());

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/ctl/backup/content_store.h"
+#include "broker/ctl/backup/early_offsets.h"
 #include "broker/ctl/backup/folder.h"
 #include "broker/ctl/backup/group_listing.h"
 #include "broker/ctl/backup/group_reader.h"
@@ -37,6 +38,7 @@ class GroupCopier {
   GroupListing& listing() { return *listing_; }  // REQUIRES: list() has succeeded
   ContentStore& store() { return store_; }
   const TransactionCut& cut() const { return cut_; }
+  const EarlyOffsets& early_offsets() const { return early_offsets_; }
   bool is_unreadable(EntryIndex entry) const { return unreadable_.contains(entry); }
   std::uint64_t copied_bytes() const { return copied_bytes_; }
 
@@ -55,6 +57,7 @@ class GroupCopier {
   ContentStore store_;
   std::optional<GroupListing> listing_;
   TransactionCut cut_;
+  EarlyOffsets early_offsets_;
   std::set<EntryIndex> unreadable_;
   std::uint64_t missing_bytes_ = 0, copied_bytes_ = 0;
 };

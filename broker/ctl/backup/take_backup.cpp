@@ -82,7 +82,8 @@ class BackupRun {
     reader.set_source(replica.node);
     paused_at_[name] = replica.applied;
     only_group_ = replica.group;
-    done = copy_state();
+    done = list_and_copy(What::all);
+    if (done) done = copy_state();
     if (done) done = write_definitions();
     if (done) done = list_and_copy(What::queues);
     if (done) done = write_indexes("queues");
