@@ -145,6 +145,7 @@ Checked<> BackupWriter::write_index(GroupCopier& group, std::string_view kind,
   auto file = Folder::end_file(*writer, fmt::format("{}-{}.index", group.reader().name(), kind));
   if (!file) return std::unexpected(file.error());
   (*file)["group"] = number;
+  (*file)["state_entry"] = group.state_entry().value;
   json::array& data = (*file)["data"].emplace_array();
   for (const std::uint32_t used : files)
     data.emplace_back(group.store().file_name(used));

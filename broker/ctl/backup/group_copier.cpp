@@ -177,6 +177,7 @@ Checked<> GroupCopier::copy_state(State wanted, FileWriter& file) {
   do {
     const auto page = reader_.read(request, request.cursor == start);
     if (!page) return std::unexpected(page.error());
+    if (request.cursor.empty()) state_entry_ = page->applied;
     request.cursor = page->cursor;
     ByteWriter kept;
     for (ByteReader in(page->data); !in.at_end();) {

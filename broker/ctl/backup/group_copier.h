@@ -39,6 +39,8 @@ class GroupCopier {
   ContentStore& store() { return store_; }
   const TransactionCut& cut() const { return cut_; }
   const EarlyOffsets& early_offsets() const { return early_offsets_; }
+  // The saved state includes everything up to this entry.
+  EntryIndex state_entry() const { return state_entry_; }
   bool is_unreadable(EntryIndex entry) const { return unreadable_.contains(entry); }
   std::uint64_t copied_bytes() const { return copied_bytes_; }
 
@@ -57,6 +59,7 @@ class GroupCopier {
   ContentStore store_;
   std::optional<GroupListing> listing_;
   TransactionCut cut_;
+  EntryIndex state_entry_;
   EarlyOffsets early_offsets_;
   std::set<EntryIndex> unreadable_;
   std::uint64_t missing_bytes_ = 0, copied_bytes_ = 0;

@@ -119,7 +119,8 @@ Checked<> MessageWriter::write_index(const json::value& index, Stage stage) {
   const auto contents = records_.contents_of(index);
   if (!contents) return std::unexpected(contents.error());
   ContentStore& store = **contents;
-  RecordSender sender(options_, restore_id_, progress_);
+  RecordSender sender(options_, restore_id_, progress_,
+                      EntryIndex(json_util::count_at(index, "state_entry").value_or(0)));
   const auto send = [&](const Destination& to, queue::IndexRecord& record) -> Checked<> {
     if (has_failed_) return failure("another group has failed");
     const Stage own_stage = stage_of(record, to);

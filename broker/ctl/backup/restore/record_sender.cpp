@@ -3,9 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
 
 #include "broker/ctl/backup/restore/batch_cut.h"
 #include "broker/ctl/progress.h"
+#include "broker/log/batch_header.h"
 
 namespace warren::ctl::backup {
 
@@ -14,6 +18,15 @@ namespace {
 constexpr std::size_t restore_request_bytes = 4u << 20;
 constexpr std::size_t cut_part_bytes = 1u << 20;
 constexpr std::size_t items_per_offset = 64;  // each offset takes a commit of its own
+
+// Returns nothing unless `native` is the header of a named writer's batch.
+std::optional<std::string> header_without_writer(std::string_view native) {
+  auto header = log::BatchHeader::decode(native);
+  if (!header || header->producer.empty()) return std::nullopt;
+  header->producer = header->sequences = {};
+  header->previous_id.reset();
+  return header->encode();
+}
 
 }  // namespace
 
@@ -25,9 +38,15 @@ Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record, s
   const auto cut = cut_saved_batch(record, store);
   if (!cut) return std::unexpected(cut.error());
   if (to.has_messages && record.kind == Kind::in_stream) record.number = 0;
-  if (*cut)
-    return send_whole(to, std::move(record), index,
-                      {.body = (*cut)->body, .native = (*cut)->native});
+  // A batch raises its writer's sequence. If that writer was deleted and has started again, the
+  // stream would then discard its new messages.
+  const bool omits_writer =
+      record.kind == Kind::in_stream && (to.has_messages || record.id.entry <= state_entry_);
+  if (*cut) {
+    std::string native = (*cut)->native;
+    if (omits_writer) native = header_without_writer(native).value_or(native);
+    return send_whole(to, std::move(record), index, {.body = (*cut)->body, .native = native});
+  }
   queue::RestoreItem item{to.vhost, to.name, to.is_hidden};
   if (!record.parts.empty()) item.upload = random_number();
   for (const queue::BodyPart& part : record.parts) {
@@ -36,29 +55,23 @@ Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record, s
   }
   messages_ += record.messages();
   item.record = std::move(record);
-  return add(item, index, store);
+  return omits_writer ? add_without_writer(item, index, store) : add(item, index, store);
 }
 
 Checked<> RecordSender::send_whole(const Destination& to, queue::IndexRecord record,
                                    std::uint64_t index, queue::Content content) {
   queue::RestoreItem item{to.vhost, to.name, to.is_hidden};
-  const auto add_content = [&](const queue::Content& piece) {
-    ByteWriter saved;
-    queue::encode_saved_content(saved, piece);
-    item.content = ByteReader(saved.str()).string();
-    return append(item, index);
-  };
   std::string_view& body = content.body;
   if (body.size() > cut_part_bytes) item.upload = random_number();
   record.parts.clear();
   for (; body.size() > cut_part_bytes; body.remove_prefix(cut_part_bytes)) {
     record.parts.push_back({record.id, cut_part_bytes});
     item.record = {queue::IndexRecord::Kind::body_part, record.queue, record.id};
-    if (auto done = add_content({.body = body.substr(0, cut_part_bytes)}); !done) return done;
+    if (auto done = add(item, index, {.body = body.substr(0, cut_part_bytes)}); !done) return done;
   }
   messages_ += record.messages();
   item.record = std::move(record);
-  return add_content(content);
+  return add(item, index, content);
 }
 
 Checked<> RecordSender::add(queue::RestoreItem& item, std::uint64_t index, ContentStore& store) {
@@ -68,6 +81,26 @@ Checked<> RecordSender::add(queue::RestoreItem& item, std::uint64_t index, Conte
     item.content = *content;
   }
   return append(item, index);
+}
+
+Checked<> RecordSender::add(queue::RestoreItem& item, std::uint64_t index,
+                            const queue::Content& content) {
+  ByteWriter saved;
+  queue::encode_saved_content(saved, content);
+  item.content = ByteReader(saved.str()).string();
+  return append(item, index);
+}
+
+Checked<> RecordSender::add_without_writer(queue::RestoreItem& item, std::uint64_t index,
+                                           ContentStore& store) {
+  const auto saved = store.read(item.record.id);
+  if (!saved) return std::unexpected(saved.error());
+  item.content = *saved;
+  auto content = queue::decode_saved_content(*saved);
+  const auto native = content ? header_without_writer(content->native) : std::nullopt;
+  if (!native) return append(item, index);
+  content->native = *native;
+  return add(item, index, *content);
 }
 
 Checked<> RecordSender::append(const queue::RestoreItem& item, std::uint64_t index) {

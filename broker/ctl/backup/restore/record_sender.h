@@ -22,9 +22,14 @@ struct RestoreProgress {
 
 class RecordSender {
  public:
-  // `restore_id` is that of queue::RestorePosition, or 0 to send no positions.
-  RecordSender(const Options& options, std::uint64_t restore_id, RestoreProgress& progress)
-      : options_(options), restore_id_(restore_id), progress_(progress) {}
+  // `restore_id` is that of queue::RestorePosition, or 0 to send no positions. `state_entry` is
+  // that of the records' index in the manifest.
+  RecordSender(const Options& options, std::uint64_t restore_id, RestoreProgress& progress,
+               EntryIndex state_entry = {})
+      : options_(options),
+        restore_id_(restore_id),
+        progress_(progress),
+        state_entry_(state_entry) {}
 
   // `index` is the position of a message.
   Checked<> send(const Destination& to, queue::IndexRecord record, std::uint64_t index,
@@ -38,6 +43,8 @@ class RecordSender {
  private:
   // Reads the item's content, and appends it to the request.
   Checked<> add(queue::RestoreItem& item, std::uint64_t index, ContentStore& store);
+  Checked<> add(queue::RestoreItem& item, std::uint64_t index, const queue::Content& content);
+  Checked<> add_without_writer(queue::RestoreItem& item, std::uint64_t index, ContentStore& store);
   Checked<> append(const queue::RestoreItem& item, std::uint64_t index);
   // Waits for the request in flight, and starts the next one.
   Checked<> flush();
@@ -46,6 +53,7 @@ class RecordSender {
   const Options& options_;
   const std::uint64_t restore_id_;
   RestoreProgress& progress_;
+  const EntryIndex state_entry_;
   ByteWriter request_;
   std::size_t items_ = 0;
   std::uint64_t messages_ = 0;  // in request_

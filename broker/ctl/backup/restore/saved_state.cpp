@@ -7,6 +7,7 @@
 #include "broker/ctl/backup/cluster_api.h"
 #include "broker/ctl/backup/omissions.h"
 #include "broker/ctl/format.h"
+#include "broker/queue/backup/deduplication_state.h"
 #include "broker/queue/backup/saved_state.h"
 
 namespace warren::ctl::backup {
@@ -37,7 +38,11 @@ struct StateScope {
     const bool has_offsets = state.part == queue::log_consumer_part_id ||
                              state.part == queue::topic_group_part_id ||
                              state.part == queue::stream_bounds_part_id;
-    if (to->second.has_messages && has_offsets) return false;
+    // The stream's writers may have been deleted since, and count from the start again.
+    const bool has_writers = state.part == queue::deduplication_part_id &&
+                             state.bytes.starts_with(static_cast<char>(
+                                 queue::DeduplicationPosition::Section::producers));
+    if (to->second.has_messages && (has_offsets || has_writers)) return false;
     state.vhost = to->second.vhost;
     state.queue_name = to->second.name;
     return true;
