@@ -29,6 +29,7 @@ class BackupWriter {
   Checked<> write_index(GroupCopier& group, std::string_view kind, EntryIndex paused_at);
   // Records that the group could not be read. `has_queues`: only its streams are affected.
   void omit_group(const std::string& name, const std::string& reason, bool has_queues);
+  void omit(const Omission& omission) { omissions_.push_back(omission); }
   // Adds its own fields to the manifest, and returns the backup's name.
   Checked<std::string> commit(boost::json::object manifest);
 

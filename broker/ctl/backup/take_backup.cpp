@@ -92,6 +92,10 @@ class BackupRun {
     if (!done) return std::unexpected(done.error());
     if (reader.applied() != replica.applied)
       return failure("the replica has changed: run the command again");
+    if (replica.may_miss_confirmed)
+      writer_.omit({0, fmt::format("any messages that group {} had in unfinished transactions or "
+                                   "moves, or has confirmed after log entry {}",
+                                   name, replica.applied.value)});
     return commit();
   }
 

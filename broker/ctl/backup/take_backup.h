@@ -27,6 +27,7 @@ Checked<Taken> take_backup(const Options& options, Folder& folder);
 struct SuspendedReplica {
   std::int64_t group = 0, node = 0;
   EntryIndex applied;
+  bool may_miss_confirmed = true;
 };
 // A backup with all definitions, and the messages of only that replica.
 Checked<Taken> save_replica(const Options& options, Folder& folder,

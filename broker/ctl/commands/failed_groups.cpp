@@ -36,7 +36,8 @@ int save_group(const Options& options) {
   if (!group) return group.error();
   const backup::SuspendedReplica replica{
       std::stoll(options.argument(0)), integer_at(*group, "source"),
-      EntryIndex(json_util::count_at(*group, "saved_through").value_or(0))};
+      EntryIndex(json_util::count_at(*group, "saved_through").value_or(0)),
+      json_util::member(*group, "may_miss_confirmed") != false};
   if (!replica.applied) return report(options, exit_data, what_is_saved(*group));
   auto folder = backup::Folder::open_to_write(options.argument(1));
   if (!folder) return report(options, folder.error().code, folder.error().text);
@@ -51,11 +52,13 @@ int save_group(const Options& options) {
   }
   for (const std::string& text : backup::omission_texts(taken->omissions))
     report(options, exit_data, fmt::format("backup {} lacks {}", taken->name, text));
-  if (!taken->omissions.empty()) return exit_data;
+  if (!taken->omissions.empty())
+    return report(options, exit_data,
+                  fmt::format("{} messages were saved, but confirmed ones may be missing. To lose "
+                              "nothing, install a corrected version instead of giving the group up",
+                              taken->messages));
   return tell(options, fmt::format("Saved {} messages. {}", taken->messages, what_is_saved(*group)),
-              {{"backup", taken->name},
-               {"messages", taken->messages},
-               {"may_miss_confirmed", group->at("may_miss_confirmed")}});
+              {{"backup", taken->name}, {"messages", taken->messages}});
 }
 
 int give_up_group(const Options& options) {
@@ -94,7 +97,7 @@ constexpr Command failed_groups_table[] = {
     {"save_group",
      Help("Saves the messages of a Raft group that cannot apply its log", "3 /var/backups/group3",
           "It writes the state before the failing entry to a new FOLDER, as a backup that restore "
-          "reads, and says whether confirmed messages may be missing."),
+          "reads. It exits with 65 if confirmed messages may be missing."),
      "GROUP FOLDER", 2, 2, save_group},
     {"give_up_group",
      Help("Empties a Raft group that cannot apply its log, so that it serves clients again", "3",
