@@ -75,13 +75,13 @@ class BackupRun {
   // A suspended replica does not change, so nothing is paused.
   Checked<Taken> save(const SuspendedReplica& replica) {
     const std::string name = std::to_string(replica.group);
+    only_group_ = replica.group;
     Checked<> done = find_groups();
     if (!done) return std::unexpected(done.error());
     std::erase_if(groups_, [&](const auto& group) { return group.first != name; });
     GroupReader& reader = groups_.at(name).reader();
     reader.set_source(replica.node);
     paused_at_[name] = replica.applied;
-    only_group_ = replica.group;
     done = list_and_copy(What::all);
     if (done) done = copy_state();
     if (done) done = write_definitions();
@@ -123,6 +123,8 @@ class BackupRun {
     if (taken_.cluster_id.empty()) {
       taken_.cluster_id = id;
       taken_.has_state = at(*cluster, "has_saved_state") == true;
+      for (const json::value& group : items_at(*cluster, "failed_groups"))
+        if (!only_group_) leave_out(escape(display_text(group)), "it cannot apply its log");
     }
     if (taken_.cluster_id != id) return failure("the cluster's id has changed during the backup");
     has_cleaner_ = at(*cluster, "has_batches") == true;
@@ -136,6 +138,11 @@ class BackupRun {
         groups_.try_emplace(name, options_, throttle_, folder_, name,
                             fmt::format("{}-{}-", escape(id), name));
     return {};
+  }
+
+  void leave_out(const std::string& group, const std::string& reason) {
+    say(options_, fmt::format("Continuing without group {}", group));
+    unavailable_[group] = {reason, has_queues_};
   }
 
   bool is_cluster_available() {
@@ -152,8 +159,7 @@ class BackupRun {
       }
       if (only_group_ || done.error().code != exit_unavailable || !is_cluster_available())
         return done;
-      say(options_, fmt::format("Continuing without group {}", group->first));
-      unavailable_[group->first] = {done.error().text, has_queues_};
+      leave_out(group->first, done.error().text);
       group = groups_.erase(group);
     }
     return {};

@@ -12,6 +12,7 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/backup_parameters.h"
+#include "broker/catalog/failed_groups.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/regrouping.h"
 #include "broker/catalog/topics/topic_settings.h"
@@ -53,9 +54,11 @@ std::optional<GroupId> backup_group_named(const catalog::Snapshot& catalog,
 }
 
 Response describe_for_backup(const catalog::Snapshot& catalog) {
-  json::array groups;
+  json::array groups, failed_groups;
   catalog.for_each_group([&](const catalog::GroupInfo& group) {
     if (group.id) groups.emplace_back(std::to_string(group.id.value));
+    if (catalog::has_failure_mark(catalog.parameters(), group.id))
+      failed_groups.emplace_back(std::to_string(group.id.value));
   });
   std::set<NodeId> hosts;
   bool has_compacted_topics = false, has_streams = false;
@@ -78,6 +81,7 @@ Response describe_for_backup(const catalog::Snapshot& catalog) {
                        {"has_compacted_topics", has_compacted_topics || has_regrouping},
                        {"has_regrouping", has_regrouping},
                        {"has_transactions", catalog.allows(catalog::stream_transactions_level)},
+                       {"failed_groups", std::move(failed_groups)},
                        {"groups", std::move(groups)}}};
 }
 

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "broker/amqp_codec/properties.h"
+#include "broker/catalog/failed_groups.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/catalog/topics/transaction_level.h"
@@ -74,7 +75,7 @@ struct RestoreWork {
   std::uint64_t skipped = 0;                          // messages whose queue does not exist
   std::set<std::string> missing_stores;               // vhosts that need a retained store
   std::set<const catalog::QueueInfo*> batch_targets;  // valid only in restore_work_of()
-  std::string refusal;                                // why its batches cannot be stored
+  std::string refusal;                                // why its records cannot be stored
   bool has_transactions = false;
 };
 
@@ -243,6 +244,14 @@ const catalog::QueueInfo* restore_target(const catalog::Snapshot& catalog,
   return exchange != nullptr ? catalog.queue(exchange->history) : nullptr;
 }
 
+// Returns an empty text unless the queue's group has failed.
+std::string failed_target_refusal(const catalog::Snapshot& catalog,
+                                  const catalog::QueueInfo& target) {
+  if (!catalog::has_failure_mark(catalog.parameters(), target.group)) return "";
+  return fmt::format("queue '{}' in vhost '{}' cannot be filled: {}", target.name, target.vhost,
+                     catalog::failed_group_error(target.group).text);
+}
+
 // Release 0.4 aborts on a single message that retention drops in the step that stores it, or
 // leaks its parts: see queue::Intake::enqueue_large(). With this age, it expires a moment later.
 void limit_ages(RestoreWork& work, const catalog::Snapshot& catalog) {
@@ -268,6 +277,7 @@ std::optional<RestoreWork> restore_work_of(const catalog::Snapshot& catalog, con
   if (body.size() > max_restore_request) return std::nullopt;
   RestoreWork work;
   ByteReader in(body.view());
+  const catalog::QueueInfo* previous = nullptr;
   for (std::size_t count = 0; !in.at_end(); ++count) {
     const auto item = queue::RestoreItem::decode(in);
     const queue::RestorePosition position{id, id != 0 ? in.varint() : 0};
@@ -276,6 +286,8 @@ std::optional<RestoreWork> restore_work_of(const catalog::Snapshot& catalog, con
     if (target == nullptr && item->is_hidden && item->name.empty() &&
         catalog.vhost_exists(item->vhost))
       work.missing_stores.emplace(item->vhost);
+    if (target != nullptr && std::exchange(previous, target) != target && work.refusal.empty())
+      work.refusal = failed_target_refusal(catalog, *target);
     if (target == nullptr)
       work.skipped += item->record.messages();
     else if (!add_restore_item(work, *item, *target, body, position))
@@ -366,6 +378,8 @@ awaitable<Response> find_restore_positions(Context& context, Request request) {
     indexes.emplace_back(nullptr);
     const catalog::QueueInfo* target = restore_target(*catalog, item);
     if (target == nullptr) continue;
+    if (const std::string why = failed_target_refusal(*catalog, *target); !why.empty())
+      co_return bad_request(why);
     queue::Publish query;
     query.queues = {target->id};
     query.restored = {.as = queue::RestoredAs::ready,
