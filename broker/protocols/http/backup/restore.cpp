@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "broker/amqp_codec/properties.h"
+#include "broker/base/mqtt_slice.h"
 #include "broker/catalog/failed_groups.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/policy/queue_settings.h"
@@ -30,6 +31,7 @@
 #include "broker/protocols/http/messaging/group_writer.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/warning.h"
+#include "broker/protocols/mqtt/codec/properties.h"
 #include "broker/queue/backup/backup_records.h"
 #include "broker/records/batch_builder.h"
 #include "broker/records/entries.h"
@@ -193,6 +195,13 @@ Result<void> check_restored_batches(std::span<const RestoredBatch> batches) {
   return {};
 }
 
+// MQTT subscribers get the topic and the properties as they are stored.
+bool has_invalid_mqtt_fields(const queue::Content& content) {
+  const std::optional<MqttSlice> slice = read_mqtt_slice(content.native);
+  return slice && !(mqtt::is_mqtt_string(slice->topic) && mqtt::is_publishable(slice->topic) &&
+                    mqtt::is_forwardable(slice->properties));
+}
+
 // Returns false if the item is malformed.
 bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
                       const catalog::QueueInfo& target, const Bytes& body,
@@ -219,7 +228,7 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
   }
   if (content->is_batch()) return add_restored_batch(work, item, target, *content, position);
   const auto properties = amqp::scan_properties(content->properties);
-  if (!properties || record.messages() != 1) return false;
+  if (!properties || record.messages() != 1 || has_invalid_mqtt_fields(*content)) return false;
   queue::Publish publish;
   publish.content = service::with_annotations(*std::move(content), record.text);
   publish.queues = {target.id};

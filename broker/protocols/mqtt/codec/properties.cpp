@@ -103,6 +103,19 @@ bool may_repeat(PropertyId id, PacketType packet) {
          (id == PropertyId::subscription_identifier && packet == PacketType::publish);
 }
 
+void check_property_list(PacketReader& reader, std::string_view encoded, PacketType type) {
+  PropertyReader list(encoded);
+  std::uint64_t seen = 0;
+  for (Property property; list.next(property);) {
+    check_property(reader, property, type);
+    const std::uint64_t bit = std::uint64_t{1} << std::to_underlying(property.id);
+    reader.require((seen & bit) == 0 || may_repeat(property.id, type), ReasonCode::protocol_error,
+                   "a property is repeated");
+    seen |= bit;
+  }
+  reader.require(list.ok(), ReasonCode::malformed_packet, "a property is unknown or truncated");
+}
+
 }  // namespace
 
 bool PropertyReader::read(Property& property) {
@@ -141,17 +154,17 @@ std::string_view read_properties(PacketReader& reader, Version version, PacketTy
   reader.require(size <= metadata_bytes_limit, ReasonCode::packet_too_large,
                  "the properties exceed 127 KiB");
   const std::string_view encoded = reader.raw(size);
-  PropertyReader list(encoded);
-  std::uint64_t seen = 0;
-  for (Property property; list.next(property);) {
-    check_property(reader, property, type);
-    const std::uint64_t bit = std::uint64_t{1} << std::to_underlying(property.id);
-    reader.require((seen & bit) == 0 || may_repeat(property.id, type), ReasonCode::protocol_error,
-                   "a property is repeated");
-    seen |= bit;
-  }
-  reader.require(list.ok(), ReasonCode::malformed_packet, "a property is unknown or truncated");
+  check_property_list(reader, encoded, type);
   return encoded;
+}
+
+bool is_forwardable(std::string_view encoded) {
+  PropertyReader list(encoded);
+  for (Property property; list.next(property);)
+    if (!is_forwarded(property.id)) return false;
+  PacketReader errors("");
+  check_property_list(errors, encoded, PacketType::publish);
+  return errors.ok() && encoded.size() <= metadata_bytes_limit;
 }
 
 void append_property(std::string& list, const Property& property) {

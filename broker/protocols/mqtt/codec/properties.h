@@ -76,6 +76,8 @@ inline constexpr PacketType will_properties{0};
 // Reads a list and its length, and validates it for a packet of this type. Before version 5 it
 // reads nothing. Errors are recorded in `reader`.
 std::string_view read_properties(PacketReader& reader, Version version, PacketType type);
+// Whether a stored list is valid, and has only properties that subscribers receive unchanged.
+bool is_forwardable(std::string_view encoded);
 
 // REQUIRES: strings of at most 65,535 bytes.
 void append_property(std::string& list, const Property& property);
