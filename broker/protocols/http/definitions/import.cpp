@@ -16,6 +16,7 @@
 #include <tuple>
 #include <utility>
 
+#include "broker/base/printable.h"
 #include "broker/config/settings.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
@@ -58,7 +59,11 @@ class Report {
   void refuse(const std::string& what, const Response& answer) {
     const json::object error_body =
         answer.body.is_object() ? answer.body.get_object() : json::object();
-    const std::string line = fmt::format("{}: {}", what, json_util::text_at(error_body, "reason"));
+    // The reason may repeat a name. Only a failed validation has line feeds of its own.
+    const std::string reason = json_util::text_at(error_body, "reason");
+    const std::string line =
+        fmt::format("{}: {}", printable(what),
+                    reason.starts_with("Validation failed\n") ? reason : printable(reason));
     runtime::log_warning("import: {}", line);
     if (++refused_ == 1) {
       // Something that the entry refers to is missing. A 404 would suggest a wrong URL.
