@@ -103,10 +103,7 @@ Result<void> TopicEditor::run(const ImportTopic& command) {
   record->partition_count = std::max(record->partition_count, count);
   if (command.id && is_free(command.vhost, command.id)) {
     tables_.topics.by_id.erase({record->vhost, record->id});
-    record->id = command.id;
-    const std::vector<QueueId> streams = partition_ids(*record);
-    for (std::uint32_t number = 0; number < streams.size(); ++number)
-      if (streams[number]) add_partition(*record, number, streams[number]);
+    set_id(*record, command.id);
   }
   for (std::uint32_t number = 0; number < count; ++number)
     if (const QueueInfo* stream = stream_named(command.partitions[number]);
@@ -221,8 +218,7 @@ bool TopicEditor::restore(StoredTopic stored) {
   const TopicTable& table = tables_.topics;
   if (tables_.level < topics_level || !topic.id || stored.altered_at > tables_.index ||
       stored.partitions.size() > max_topic_partitions ||
-      table.by_name.find(TopicTable::ByName::key(topic)) != nullptr ||
-      table.by_id.find(TopicTable::ById::key(topic)) != nullptr)
+      table.by_name.find(TopicTable::ByName::key(topic)) != nullptr)
     return false;
   for (std::uint32_t number = 0; number < stored.partitions.size(); ++number) {
     topic.partition_count = number + 1;
@@ -238,8 +234,31 @@ bool TopicEditor::restore(StoredTopic stored) {
   if (stored.definition)
     topic.config = make_topic_config(*std::move(stored.definition), stored.altered_at);
   configure_all(topic);
-  put(std::move(topic));
+  put_with_unique_id(std::move(topic));
   return true;
+}
+
+void TopicEditor::set_id(TopicRecord& topic, TopicId id) {
+  topic.id = id;
+  const std::vector<QueueId> streams = partition_ids(topic);
+  for (std::uint32_t number = 0; number < streams.size(); ++number)
+    if (streams[number]) add_partition(topic, number, streams[number]);
+}
+
+// Release 0.4 could import a topic with the id that a later super stream then got too. Commands
+// with that id went to the later one, so the imported topic gets another.
+void TopicEditor::put_with_unique_id(TopicRecord topic) {
+  if (const auto other = tables_.topics.by_id.find_shared(TopicTable::ById::key(topic))) {
+    TopicId id = topic.id;
+    if (std::ranges::count(partition_ids(topic), QueueId(id.low & ~super_stream_id_bit)) > 0) {
+      erase(*other);
+      put(std::exchange(topic, *other));
+    }
+    while (!id || !is_free(topic.vhost, id))
+      --id.high;
+    set_id(topic, id);
+  }
+  put(std::move(topic));
 }
 
 const QueueInfo* TopicEditor::plain_stream(const QueueInfo* queue) const {

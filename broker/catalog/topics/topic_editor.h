@@ -61,6 +61,8 @@ class TopicEditor {
   const QueueInfo* plain_stream(const QueueInfo* queue) const;
   TopicRecord record_of(const QueueInfo& plain) const;
   bool is_free(std::string_view vhost, TopicId id) const;
+  void set_id(TopicRecord& topic, TopicId id);
+  void put_with_unique_id(TopicRecord topic);
   void configure(QueueId stream, const std::shared_ptr<const TopicConfig>& config);
   void configure_all(const TopicRecord& topic);
 
