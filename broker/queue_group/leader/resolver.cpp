@@ -9,6 +9,7 @@
 #include "broker/log/batch_header.h"
 #include "broker/log/sequences.h"
 #include "broker/queue/stream/stream_rows.h"
+#include "broker/queue_group/leader/restore_guard.h"
 #include "broker/records/cleaning.h"
 
 namespace warren::queue_group {
@@ -55,12 +56,14 @@ bool continues_transaction(const queue::QueueRecord& record, const log::BatchHea
 
 Verdicts Resolver::resolve(SessionId session, const DecodedBatch& batch, QueueEntry& entry) {
   Verdicts verdicts;
+  RestoreGuard restores(reconciler_.snapshot(), machine_);
   std::uint32_t position = 0, target = 0;
   for (const queue::ClientCommand& command : batch.commands) {
     if (shares_.is_needed()) shares_.resolve(command, reconciler_.snapshot(), entry);
     if (const auto* publish = std::get_if<queue::Publish>(&command)) {
       for (QueueId queue : publish->queues) {
-        if (is_full(queue, *publish, entry)) verdicts.full.push_back(target);
+        if (is_full(queue, *publish, entry) || restores.refuses(queue, *publish))
+          verdicts.full.push_back(target);
         ++target;
       }
     } else if (const auto* settle = std::get_if<queue::Settle>(&command)) {

@@ -39,23 +39,17 @@ class TopicReplacement {
     for (const std::string& stream : streams_of(topic_))
       names.emplace_back(named(stream));
     Checked<> done = lock_names(options_, journal, names);
-    if (done) done = end_transactions();
+    // A transaction that committed later would lack its records in the copy.
+    if (done) done = stop("transactions");
     if (done && earlier_copy.is_object()) done = remove(earlier_copy);
-    // The locks stop neither other protocols nor a batch that is already on its way.
-    for (int passes = 0; done && std::exchange(has_grown_, false); ++passes) {
-      if (passes == max_passes)
-        return failure(
-            fmt::format("clients of other protocols keep writing to topic '{}': stop them",
-                        text_at(topic_, "name")));
-      for (std::size_t number = 0; done && number < partitions_.size(); ++number)
-        if (!partitions_[number].stream.empty()) done = catch_up(number);
-    }
+    // Other protocols can write during the first pass, and are refused from the second.
+    if (done) done = copy_partitions();
+    if (done) done = stop("writes");
+    if (done) done = copy_partitions();
     return done ? remove(topic_) : done;
   }
 
  private:
-  static constexpr int max_passes = 3;
-
   struct Partition {
     std::string stream;      // empty if it is missing
     std::uint64_t next = 0;  // the offset to copy
@@ -72,10 +66,9 @@ class TopicReplacement {
     return {};
   }
 
-  // A transaction that committed later would lack its records in the copy.
-  Checked<> end_transactions() const {
+  Checked<> stop(const char* activity) const {
     const std::string path =
-        path_of("warren/backup/restore/topics", {vhost_, text_at(topic_, "id"), "transactions"});
+        path_of("warren/backup/restore/topics", {vhost_, text_at(topic_, "id"), activity});
     const auto reply = call_node(options_, {"DELETE", path, ""});
     return reply ? Checked<>() : std::unexpected(reply.error());
   }
@@ -103,6 +96,30 @@ class TopicReplacement {
     return reply ? Checked<>() : std::unexpected(reply.error());
   }
 
+  Checked<> copy_partitions() {
+    for (std::size_t number = 0; number < partitions_.size(); ++number) {
+      if (partitions_[number].stream.empty()) continue;
+      if (auto done = check_nothing_waits(partitions_[number].stream); !done) return done;
+      if (auto done = catch_up(number); !done) return done;
+    }
+    return {};
+  }
+
+  // A delayed message has no offset yet, so the copy would lack it.
+  Checked<> check_nothing_waits(const std::string& stream) const {
+    const auto queue = call_node(
+        options_, {"GET", path_of("queues", {vhost_, stream}) + "?enable_queue_totals=true", ""});
+    if (!queue) return std::unexpected(queue.error());
+    const auto delayed = json_util::count_at(queue->body, "messages_delayed");
+    if (!delayed)
+      return failure(fmt::format("stream '{}' did not report its length", stream),
+                     exit_unavailable);
+    if (*delayed == 0) return {};
+    return failure(fmt::format(
+        "stream '{}' has {} delayed messages, which cannot be copied: wait until they are due",
+        stream, *delayed));
+  }
+
   Checked<> catch_up(std::size_t number) {
     auto& [stream, next] = partitions_[number];
     const std::string path = path_of("warren/backup/streams", {vhost_, stream});
@@ -111,7 +128,6 @@ class TopicReplacement {
     next = std::max(next, json_util::count_at(bounds->body, "first").value_or(0));
     const std::uint64_t end = json_util::count_at(bounds->body, "end").value_or(0);
     if (next >= end) return {};
-    has_grown_ = true;
     Checked<> done = std::exchange(has_copy_, true) ? Checked<>() : declare_copy();
     RecordSender sender(options_, 0, progress_);
     while (done && next < end) {
@@ -147,7 +163,7 @@ class TopicReplacement {
   const std::string vhost_, copy_name_;
   std::vector<Partition> partitions_;
   RestoreProgress progress_;
-  bool has_grown_ = true, has_copy_ = false;
+  bool has_copy_ = false;
 };
 
 }  // namespace

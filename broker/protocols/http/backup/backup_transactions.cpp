@@ -19,10 +19,10 @@
 #include "broker/catalog/backup_parameters.h"
 #include "broker/catalog/failed_groups.h"
 #include "broker/catalog/placement.h"
-#include "broker/catalog/topics/leader_epochs.h"
 #include "broker/catalog/topics/topic_directory.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/backup/backup.h"
+#include "broker/protocols/http/backup/restore_topics.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/messaging/group_writer.h"
@@ -120,12 +120,9 @@ awaitable<Response> change_trim_pause(Context& context, Request request) {
 // decided ones have all their markers.
 awaitable<Response> end_transactions_of_topic(Context& context, Request request) {
   if (auto refused = refuse_backup_of_transactions(context)) co_return *std::move(refused);
-  const auto id = catalog::parse_topic_id(request.at("id"));
   const auto now = context.catalog();
-  const auto topic = id ? catalog::find_topic(*now, request.at("vhost"), *id) : std::nullopt;
-  if (!topic) co_return not_found();
-  if (!catalog::is_being_restored(*now, topic->vhost(), topic->name()))
-    co_return bad_request("no restore has locked this topic");
+  const auto topic = locked_topic(*now, request);
+  if (!topic) co_return topic.error();
   kafka::transaction_action::AbortWriters abort;
   for (const catalog::QueueInfo* stream : topic->streams())
     if (stream != nullptr) abort.streams.push_back(stream->id);

@@ -1,5 +1,7 @@
 // The endpoints with which `warrenctl restore` keeps Kafka's clients away from the topics that it
 // writes, and raises their leader epochs. docs/internals/decisions/0063-leader-epochs.md.
+#include "broker/protocols/http/backup/restore_topics.h"
+
 #include <algorithm>
 #include <array>
 #include <boost/asio/as_tuple.hpp>
@@ -10,6 +12,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,10 +21,12 @@
 #include "broker/catalog/backup_parameters.h"
 #include "broker/catalog/topics/leader_epochs.h"
 #include "broker/catalog/topics/topic_directory.h"
+#include "broker/catalog/topics/write_locks.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/backup/backup.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
+#include "broker/protocols/http/messaging/group_writer.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/warning.h"
 #include "broker/protocols/kafka/coordinator/epoch_starts.h"
@@ -104,27 +109,64 @@ awaitable<Response> start_restored_epochs(Context& context, Request request) {
   });
 }
 
+// A command without effect follows the locks in each group, so that all earlier writes are applied.
+awaitable<Response> stop_writes_to_topic(Context& context, Request request) {
+  if (auto refused = refuse_backup(context)) co_return *std::move(refused);
+  const auto now = context.catalog();
+  const auto topic = locked_topic(*now, request);
+  if (!topic) co_return topic.error();
+  const std::string journal =
+      now->topics().epochs.locks.find({topic->vhost(), topic->name()})->journal;
+  catalog::LockForRestore command;
+  std::set<GroupId> groups;
+  for (const catalog::QueueInfo* stream : topic->streams()) {
+    command.locks.push_back(catalog::write_lock(stream->id, journal));
+    groups.insert(stream->group);
+  }
+  const Response locked = co_await answer_change(context, request, std::move(command));
+  if (locked.status >= 300) co_return locked;
+  if (auto refused = refuse_backup(context)) co_return *std::move(refused);
+  GroupWriter writer(context.service());
+  for (const GroupId group : groups)
+    writer.add(group, queue::DropUpload{{}, writer.new_upload()});
+  const std::vector<queue::OutcomeCode> outcomes = co_await writer.commit();
+  writer.close();
+  for (const queue::OutcomeCode outcome : outcomes)
+    if (outcome != queue::OutcomeCode::ok)
+      co_return refusal({ReplyCode::internal_error, "a partition of the topic has no leader"});
+  co_return locked;
+}
+
 // It names the topic by its id, so that a repeated request cannot delete the restored one.
 awaitable<Response> delete_replaced_topic(Context& context, Request request) {
   if (auto refused = refuse_backup(context)) co_return *std::move(refused);
-  const auto id = catalog::parse_topic_id(request.at("id"));
   const auto now = context.catalog();
-  const auto topic = id ? catalog::find_topic(*now, request.at("vhost"), *id) : std::nullopt;
-  if (!topic) co_return not_found();
-  if (!catalog::is_being_restored(*now, topic->vhost(), topic->name()))
-    co_return bad_request("no restore has locked this topic");
+  const auto topic = locked_topic(*now, request);
+  if (!topic) co_return topic.error();
   const auto streams = static_cast<std::uint32_t>(topic->streams().size());
   co_return co_await answer_change(
-      context, request, catalog::DeleteTopic{topic->vhost(), topic->name(), *id, streams});
+      context, request, catalog::DeleteTopic{topic->vhost(), topic->name(), topic->id(), streams});
 }
 
 }  // namespace
+
+std::expected<catalog::Topic, Response> locked_topic(const catalog::Snapshot& catalog,
+                                                     const Request& request) {
+  const auto id = catalog::parse_topic_id(request.at("id"));
+  const auto topic = id ? catalog::find_topic(catalog, request.at("vhost"), *id) : std::nullopt;
+  if (!topic) return std::unexpected(not_found());
+  if (!catalog::is_being_restored(catalog, topic->vhost(), topic->name()))
+    return std::unexpected(bad_request("no restore has locked this topic"));
+  return *topic;
+}
 
 std::span<const Route> restore_topic_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"POST", "warren/backup/restore/journals/:key/locks", lock_for_restore,
        Access::administrator},
       {"POST", "warren/backup/restore/epochs", start_restored_epochs, Access::administrator},
+      {"DELETE", "warren/backup/restore/topics/:vhost/:id/writes", stop_writes_to_topic,
+       Access::administrator},
       {"DELETE", "warren/backup/restore/topics/:vhost/:id", delete_replaced_topic,
        Access::administrator},
   });

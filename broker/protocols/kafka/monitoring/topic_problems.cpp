@@ -102,7 +102,7 @@ std::vector<inspect::Problem> locked_topics(
     const catalog::Snapshot& catalog, const std::function<bool(const std::string&)>& sees_vhost) {
   std::map<std::string, const catalog::RestoreLock*> first_locks;  // by journal
   catalog.topics().epochs.locks.for_each([&](const catalog::RestoreLock& lock) {
-    if (!sees_vhost(lock.vhost)) return;
+    if (lock.vhost.empty() || !sees_vhost(lock.vhost)) return;
     const catalog::RestoreLock*& first = first_locks[lock.journal];
     if (first == nullptr || lock.name < first->name) first = &lock;
   });
