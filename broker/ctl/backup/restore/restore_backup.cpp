@@ -113,12 +113,30 @@ class RestoreRun {
           "because the node's version is older than that of warrenctl");
     for (auto& [id, to] : plan_.destinations)
       to.has_messages = entry_.appended.contains(id);
+    if (integer_at(*manifest, "format") >= Folder::transaction_format) warn_of_transactions(saved);
     records_.emplace(folder_, name_, items_at(*manifest, "indexes"), plan_);
     std::set<std::string> checked;
     if (const json::value* state = manifest->if_contains("state"))
       if (const auto problems = folder_.verify(name_, *state, checked); !problems.empty())
         return failure(problems.front());
     return {};
+  }
+
+  // A transaction stays within its vhost.
+  void warn_of_transactions(const json::value& saved) {
+    std::set<std::string> restored, left_out;  // the vhosts of such streams
+    for (const json::value& row : items_at(saved, "queues")) {
+      if (json_util::text_at(row, "type") != "stream") continue;
+      const std::uint64_t id = json_util::count_at(row, "queue_id").value_or(0);
+      (plan_.destinations.contains(id) ? restored : left_out)
+          .insert(json_util::text_at(row, "vhost"));
+    }
+    for (const std::string& vhost : restored)
+      if (left_out.contains(vhost))
+        plan_.warnings.push_back(fmt::format(
+            "the backup has Kafka's transactions, and only some streams of virtual host '{}' are "
+            "restored. A transaction that also wrote to others may now be incomplete",
+            vhost));
   }
 
   // A topic that is missing now may be created before it is locked. One whose records were all
