@@ -61,7 +61,8 @@ struct ReadFact {
   QueueId queue;
   std::string tag;
   Ordinal next;
-  bool reset = false;  // the next consumer starts at `next`, even if that moves the offset back
+  bool reset = false;    // the next consumer starts at `next`, even if that moves the offset back
+  Seniority reset_at{};  // feature level 5: older consumers no longer move the offset
   bool operator==(const ReadFact&) const = default;
 };
 

@@ -121,7 +121,8 @@ void ConsumerAdmission::restore_consumer(DispatchQueue* queue, SessionId session
                                          const Claim& claim, ClaimReply& reply) {
   const ConsumerNumber number = claim.consumer.number;
   if (queue == nullptr || context_.queues.is_gone(queue->id) ||
-      queue->takeover.is_replaced(claim.consumer)) {
+      queue->takeover.is_replaced(claim.consumer) ||
+      readers_.precedes_reset(*queue, claim.consumer)) {
     reply.cancelled.push_back(number);
     return;
   }

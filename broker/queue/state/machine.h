@@ -104,8 +104,9 @@ class Machine {
   Outcome hold(UploadKey name, QueueId id, MessageId message) {
     return state_->streams.hold(name, id, message, state_->now);
   }
-  void read_through(QueueId id, std::string_view tag, Ordinal next, bool reset = false) {
-    state_->streams.store_offset(id, tag, next, reset);
+  void read_through(QueueId id, std::string_view tag, Ordinal next, bool reset = false,
+                    Seniority reset_at = {}) {
+    state_->streams.store_offset(id, tag, next, reset, reset_at);
   }
 
   // See merge_deduplication_slice(). Outcomes: queue_gone, or rejected if it is malformed.

@@ -34,6 +34,7 @@ enum Rare : std::uint64_t {
   has_producers = 512,            // feature level 4
   has_cleaning = 8192,            // feature level 4
   has_open_transactions = 16384,  // feature level 5
+  has_offset_resets = 32768,      // feature level 5
 };
 
 void encode_delivered(ByteWriter& out, const std::map<LevelNumber, Ordinal>& delivered) {
@@ -200,7 +201,8 @@ std::uint64_t QueueRecord::rare() const {
          (stores_arrivals && knows_arrivals(messages) ? has_arrivals : 0) |
          (aside_keys->empty() ? 0 : has_aside_keys) | (messages.log() != nullptr ? has_log : 0) |
          (producers->empty() ? 0 : has_producers) | (cleaning->empty() ? 0 : has_cleaning) |
-         (transactions->empty() ? 0 : has_open_transactions);
+         (transactions->empty() ? 0 : has_open_transactions) |
+         (stream && stream->has_recorded_resets() ? has_offset_resets : 0);
 }
 
 void QueueRecord::encode_rare(ByteWriter& out) const {
@@ -220,13 +222,14 @@ void QueueRecord::encode_rare(ByteWriter& out) const {
   if (!producers->empty()) producers->encode(out);
   if (!cleaning->empty()) cleaning->encode(out);
   if (!transactions->empty()) transactions->encode(out);
+  if ((rare() & has_offset_resets) != 0) stream->encode_resets(out);
 }
 
 bool QueueRecord::decode_rare(ByteReader& in) {
   const std::uint64_t there = in.varint();
   if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered | has_restore |
                has_arrivals | has_aside_keys | has_log | has_producers | has_cleaning |
-               has_open_transactions) ||
+               has_open_transactions | has_offset_resets) ||
       ((there & has_keys) != 0) != bool(keys))
     return false;
   if ((there & has_publishers) != 0) {
@@ -248,6 +251,10 @@ bool QueueRecord::decode_rare(ByteReader& in) {
   if ((there & has_cleaning) != 0 && !(stream && cleaning.edit().decode(in))) return false;
   if ((there & has_open_transactions) != 0 && !(stream && transactions.edit().decode(in)))
     return false;
+  if ((there & has_offset_resets) != 0) {
+    if (!stream) return false;
+    stream->decode_resets(in);
+  }
   return in.ok();
 }
 

@@ -76,9 +76,21 @@ void StreamBook::read_through(std::string_view tag, Ordinal next) {
   reader.next = std::max(reader.next, next);
 }
 
-void StreamBook::reset(std::string_view tag, Ordinal next) {
-  hear_of(tag).next = next;
+void StreamBook::reset(std::string_view tag, Ordinal next, Seniority at) {
+  Reader& reader = hear_of(tag);
+  reader.next = next;
+  reader.reset_at = std::max(reader.reset_at, at);
   ++resets_;
+}
+
+Seniority StreamBook::reset_at(std::string_view tag) const {
+  const auto reader = readers_.find(tag);
+  return reader == readers_.end() ? Seniority() : reader->second.reset_at;
+}
+
+bool StreamBook::has_recorded_resets() const {
+  return std::ranges::any_of(readers_,
+                             [](const auto& one) { return one.second.reset_at != Seniority(); });
 }
 
 std::optional<Ordinal> StreamBook::read_through(std::string_view tag) const {
@@ -128,6 +140,18 @@ bool StreamBook::decode(ByteReader& in) {
     reader.turn = in.varint();
   }
   return in.ok() && readers_.size() == readers;
+}
+
+void StreamBook::encode_resets(ByteWriter& out) const {
+  for (const auto& [tag, reader] : readers_) {
+    out.varint(reader.reset_at.term.value);
+    out.varint(reader.reset_at.counter);
+  }
+}
+
+void StreamBook::decode_resets(ByteReader& in) {
+  for (auto& [tag, reader] : readers_)
+    reader.reset_at = {Term(in.varint()), in.varint()};
 }
 
 }  // namespace warren::queue

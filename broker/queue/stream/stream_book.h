@@ -12,6 +12,7 @@
 
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
+#include "broker/queue/delivery.h"
 #include "broker/queue/index/message_list.h"
 
 namespace warren::queue {
@@ -52,7 +53,10 @@ class StreamBook {
   void read_through(std::string_view tag, Ordinal next);
   std::optional<Ordinal> read_through(std::string_view tag) const;
   // The next consumer of that tag begins there: the one way back.
-  void reset(std::string_view tag, Ordinal next);
+  void reset(std::string_view tag, Ordinal next, Seniority at = {});
+  // Consumers below this seniority were registered before the tag's last recorded reset.
+  Seniority reset_at(std::string_view tag) const;
+  bool has_recorded_resets() const;
   // How often that was done since this object was made: who waits for one counts.
   std::uint64_t resets() const { return resets_; }
   std::size_t readers() const { return readers_.size(); }
@@ -69,6 +73,9 @@ class StreamBook {
   void encode(ByteWriter& out) const;
   // REQUIRES: nothing was ever in it. False: malformed.
   bool decode(ByteReader& in);
+  // Feature level 5: reset_at() of each tag. REQUIRES: decode() comes first.
+  void encode_resets(ByteWriter& out) const;
+  void decode_resets(ByteReader& in);
 
  private:
   struct Run {
@@ -81,6 +88,7 @@ class StreamBook {
   struct Reader {
     Ordinal next;
     std::uint64_t turn = 0;  // when it was heard of last
+    Seniority reset_at;
   };
   Reader& hear_of(std::string_view tag);
 

@@ -138,11 +138,12 @@ void StreamLog::drop(QueueRecord& record, const Message& message, Effects& effec
   if (!record.tail || !record.tail->contains(message.ordinal)) bodies_.release(message.id, effects);
 }
 
-void StreamLog::store_offset(QueueId id, std::string_view tag, Ordinal next, bool reset) {
+void StreamLog::store_offset(QueueId id, std::string_view tag, Ordinal next, bool reset,
+                             Seniority reset_at) {
   QueueRecord* record = queues_.find(id);
   if (record == nullptr || !record->stream) return;
   if (reset)
-    record->stream->reset(tag, next);
+    record->stream->reset(tag, next, reset_at);
   else
     record->stream->read_through(tag, next);
   queues_.mark_changed(id);

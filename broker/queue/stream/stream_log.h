@@ -45,7 +45,8 @@ class StreamLog {
   void append_restored(QueueRecord& record, Message message, const RestoredState& state, Stamp now,
                        Effects& effects, const BatchRow& batch = {});
   // Stores where the next consumer with that tag starts. Only a reset moves the offset back.
-  void store_offset(QueueId id, std::string_view tag, Ordinal next, bool reset);
+  void store_offset(QueueId id, std::string_view tag, Ordinal next, bool reset,
+                    Seniority reset_at = {});
   // Raises the start offset, unless the trim lies beyond the end. The outcome's value is the start.
   // The timers then drop the rows below it. Outcomes: queue_gone; rejected, unless uses_log().
   Outcome trim(const StreamTrim& trim);

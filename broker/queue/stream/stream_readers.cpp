@@ -195,9 +195,18 @@ ReaderOffsets StreamReaders::offsets(const QueueRecord& record) const {
   return all;
 }
 
-// Late acknowledgements of cancelled consumers would undo the reset, so they are ignored. Only this
-// leader knows those consumers: after a change of leader, a late one does advance the offset.
-Result<ResetAsked> StreamReaders::reset(const QueueRecord& record, const OffsetReset& wanted) {
+bool StreamReaders::precedes_reset(const DispatchQueue& queue, const Consumer& consumer) const {
+  const QueueRecord* record = context_.machine.find(queue.id);
+  if (record == nullptr || !record->stream || !is_tracked(*record, consumer)) return false;
+  const std::string_view name = offset_name(*record, consumer);
+  const auto known = queue.readers->offsets_.find(name);
+  return (known != queue.readers->offsets_.end() && consumer.seniority < known->second.reset_at) ||
+         consumer.seniority < record->stream->reset_at(name);
+}
+
+// Late acknowledgements of cancelled consumers would undo the reset, so they are ignored.
+Result<ResetAsked> StreamReaders::reset(const QueueRecord& record, const OffsetReset& wanted,
+                                        bool is_recorded) {
   const std::string& name = wanted.consumer;
   if (record.settings->single_active && !name.empty())
     return fail(ReplyCode::precondition_failed,
@@ -217,20 +226,21 @@ Result<ResetAsked> StreamReaders::reset(const QueueRecord& record, const OffsetR
                                   record.messages.next(only_level));
   forget_committed(queue, record);
   PerQueue& readers = queue.readers.edit();
-  readers.offsets_.insert_or_assign(name, Offset{next, false, context_.term.next_seniority()});
+  const Seniority at = context_.term.next_seniority();
+  readers.offsets_.insert_or_assign(name, Offset{next, false, at});
   readers.resets_ = std::max(readers.resets_, record.stream->resets()) + 1;
-  context_.pending.needs.reads.push_back({record.id, name, next, true});
+  context_.pending.needs.reads.push_back(
+      {record.id, name, next, true, is_recorded ? at : Seniority()});
   return ResetAsked{next, readers.resets_};
 }
 
 // Offsets are committed in batches. If the leader fails first, some messages are read twice.
 void StreamReaders::advance_offset(DispatchQueue& queue, const QueueRecord& record,
                                    const Consumer& consumer, Ordinal next) {
-  if (!is_tracked(record, consumer)) return;
+  if (!is_tracked(record, consumer) || precedes_reset(queue, consumer)) return;
   const std::string_view name = offset_name(record, consumer);
   auto& offsets = queue.readers.edit().offsets_;
   auto it = offsets.find(name);
-  if (it != offsets.end() && consumer.seniority < it->second.reset_at) return;
   const auto known = stored_offset(queue, record, name);
   if (known && *known >= next) return;
   if (it == offsets.end()) {

@@ -71,9 +71,13 @@ class StreamReaders {
   ReaderOffsets offsets(const QueueRecord& record) const;
   // Sets a stored offset, clamped to the stream. Fails with 406 while a consumer uses the offset,
   // or if a tag is missing, or is given for a single active consumer. REQUIRES: record.stream.
-  Result<ResetAsked> reset(const QueueRecord& record, const OffsetReset& wanted);
+  // With `is_recorded`, which needs feature level 5, later leaders also know of the reset.
+  Result<ResetAsked> reset(const QueueRecord& record, const OffsetReset& wanted,
+                           bool is_recorded = false);
 
   // --- For the dispatcher.
+  // True if the consumer's stored offset was reset after it was registered.
+  bool precedes_reset(const DispatchQueue& queue, const Consumer& consumer) const;
   // Positions a new consumer, if its queue is a stream. resume() overrides the position.
   void start(DispatchQueue& queue, ConsumerState& state);
   // Stores where a tracked consumer starts, so that its successor cannot start elsewhere.

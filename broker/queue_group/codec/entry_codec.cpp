@@ -116,6 +116,12 @@ bool only_raises_marks(const QueueEntry& entry) {
   });
 }
 
+bool records_resets(const QueueEntry& entry) {
+  return std::ranges::any_of(entry.read_through, [](const queue::ReadFact& read) {
+    return read.reset && read.reset_at != queue::Seniority();
+  });
+}
+
 void put_own(const QueueEntry& entry, proto::EntryHeader& header) {
   const bool has_changes = !only_raises_marks(entry);
   for (const queue::MarkFact& mark : entry.marks) {
@@ -173,7 +179,11 @@ void put_own(const QueueEntry& entry, proto::EntryHeader& header) {
     header.add_read_queue(read.queue.value);
     header.add_read_tag(read.tag);
     header.add_read_next(read.next.value);
-    if (read.reset) header.add_read_reset(static_cast<std::uint32_t>(header.read_next_size() - 1));
+    if (!read.reset) continue;
+    header.add_read_reset(static_cast<std::uint32_t>(header.read_next_size() - 1));
+    if (!records_resets(entry)) continue;
+    header.add_reset_term(read.reset_at.term.value);
+    header.add_reset_counter(read.reset_at.counter);
   }
   for (const queue::UseFact& use : entry.uses) {
     header.add_use_queue(use.queue.value);
@@ -255,7 +265,7 @@ std::uint32_t version_of(const QueueEntry& entry) {
   has(!entry.returns.empty(), lost_sessions_version);
   has(entry.enables_stream_timers, stream_timers_version);
   has(!only_raises_marks(entry), exact_marks_version);
-  has(entry.stores_arrivals, exact_marks_version);
+  has(entry.stores_arrivals || records_resets(entry), exact_marks_version);
   for (const QueueCreate& create : entry.creates)
     has(true, version_of(create));
   for (const QueueCreate& configure : entry.configures)
@@ -285,6 +295,8 @@ bool own_columns_consistent(const proto::EntryHeader& h) {
          h.removed_at_size() == h.removed_queue_size() &&
          h.dead_done_number_size() == h.dead_done_queue_size() &&
          h.read_tag_size() == h.read_queue_size() && h.read_next_size() == h.read_queue_size() &&
+         (h.reset_term_size() == 0 || h.reset_term_size() == h.read_reset_size()) &&
+         h.reset_counter_size() == h.reset_term_size() &&
          h.use_unused_since_size() == h.use_queue_size();
 }
 
@@ -329,6 +341,8 @@ std::optional<const char*> get_own(const proto::EntryHeader& h, QueueEntry& out)
     if (reset >= out.read_through.size()) return "resets";
     out.read_through[reset].reset = true;
   }
+  for (int i = 0; i < h.reset_term_size(); ++i)
+    out.read_through[h.read_reset(i)].reset_at = {Term(h.reset_term(i)), h.reset_counter(i)};
   for (int i = 0; i < h.use_queue_size(); ++i)
     out.uses.push_back({QueueId(h.use_queue(i)), Stamp(h.use_unused_since(i))});
   return std::nullopt;

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/catalog/offset_resets.h"
 #include "broker/queue/stream/committed_rows.h"
 #include "broker/queue/stream/stream_readers.h"
 #include "broker/queue_group/moves/leader_moves.h"
@@ -305,7 +306,8 @@ bool Requests::serve(const OffsetsRequest& request, Waiting& one, BootTime now) 
     if (now < grace_ends_) return false;
     queue::OffsetReset wanted = *request.reset;
     to_group_time(wanted.to, ports_);
-    const auto asked = readers.reset(*record, wanted);
+    const auto asked = readers.reset(
+        *record, wanted, by_.reconciler.snapshot().allows(catalog::recorded_resets_level));
     if (!asked) return reply(one, OffsetsReply{{}, asked.error()});
     one.reset = *asked;
   }
