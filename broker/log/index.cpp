@@ -44,13 +44,17 @@ void Index::pop_front() {
 }
 
 void Index::refill_head() {
-  if (head_.empty() && !pages_.empty()) take_page(0, head_);
+  while (head_.empty() && !pages_.empty())
+    take_page(0, head_);
 }
 
 void Index::take_page(std::size_t at, RowList& rows) {
   const std::shared_ptr<Page>& page = pages_[at];
-  CHECK(rows.decode(rows_of(*store_->load(page))), "stream {}: the page at offset {} is malformed",
-        stream_, page->summary.first);
+  if (const auto bytes = store_->load(page))
+    CHECK(rows.decode(rows_of(*bytes)), "stream {}: the page at offset {} is malformed", stream_,
+          page->summary.first);
+  else
+    totals_ -= page->summary.totals;
   paged_rows_ -= page->summary.totals.rows;
   store_->remove(*page);
   pages_.erase(pages_.begin() + static_cast<std::ptrdiff_t>(at));
@@ -93,11 +97,17 @@ void Index::change_rows(RowList& list, std::span<const RowChange>& changes) {
 // and the number of pages that one command changes.
 void Index::replace_page(std::size_t at, std::span<const RowChange>& changes, EntryIndex revision) {
   RowList rows;
+  const Ordinal end = pages_[at]->summary.end;
   take_page(at, rows);
+  if (rows.empty()) {  // the page is unreadable
+    changes = {std::ranges::lower_bound(changes, end, {}, &RowChange::offset), changes.end()};
+    return;
+  }
   change_rows(rows, changes);
   if (rows.empty()) return;
   const auto fits = [&](std::size_t neighbour) {
-    return pages_[neighbour]->summary.totals.rows + rows.size() <= store_->page_rows();
+    return pages_[neighbour]->summary.totals.rows + rows.size() <= store_->page_rows() &&
+           store_->load(pages_[neighbour]) != nullptr;
   };
   if (at > 0 && fits(at - 1)) {
     RowList joined;
@@ -139,8 +149,8 @@ std::optional<Row> Index::find(MessageId id) const {
   };
   for_each_unpaged(search);
   for (auto page = pages_.begin(); !found && page != pages_.end(); ++page)
-    if ((*page)->summary.may_refer_to(id.entry))
-      for_each_encoded(rows_of(*store_->load(*page)), Ordinal(), search);
+    if ((*page)->summary.may_refer_to(id.entry) && store_->load(*page))
+      for_each_encoded(rows_of(*(*page)->bytes), Ordinal(), search);
   return found;
 }
 

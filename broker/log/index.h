@@ -43,7 +43,8 @@ class Index {
   // The next snapshot deletes all pages. REQUIRES: the caller then destroys the index.
   void remove_pages() const;
 
-  // --- These read the pages that they need, on this thread.
+  // --- These read the pages that they need, on this thread. They take an unreadable page for a
+  // gap, as pop_front() does: see PageStore::load().
 
   // Calls visit(const Row&) for the rows that end after `from`, until it returns false.
   template <typename Visit>
@@ -103,7 +104,7 @@ class Index {
     for (auto page = page_after(from); page != pages_.end(); ++page) {
       if (!loads && !(*page)->bytes) return false;
       const auto bytes = store_->load(*page);  // a copy, since `visit` may load other pages
-      if (!for_each_encoded(rows_of(*bytes), from, visit)) return false;
+      if (bytes && !for_each_encoded(rows_of(*bytes), from, visit)) return false;
     }
     return tail_.for_each(from, visit);
   }

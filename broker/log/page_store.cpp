@@ -1,5 +1,7 @@
 #include "broker/log/page_store.h"
 
+#include <fmt/format.h>
+
 #include "broker/base/check.h"
 
 namespace warren::log {
@@ -26,12 +28,12 @@ void PageStore::remove(const Page& page) {
 }
 
 const std::shared_ptr<const std::string>& PageStore::load(const std::shared_ptr<Page>& page) {
-  if (page->bytes) return page->bytes;
-  auto bytes = reader_(page->summary.key());
-  CHECK(bytes && keep(page, *std::move(bytes)),
-        "stream {}: its index from offset {} on is damaged, and no other node has provided a copy. "
-        "Start this node again: its replica then waits for the snapshot of another",
-        page->summary.stream, page->summary.first);
+  if (page->bytes || !damage_.empty()) return page->bytes;
+  if (!keep(page, reader_(page->summary.key()).value_or("")))
+    damage_ = fmt::format(
+        "the index of stream {} is damaged from offset {} on, and no other node has provided a "
+        "copy",
+        page->summary.stream.value, page->summary.first.value);
   return page->bytes;
 }
 

@@ -40,8 +40,11 @@ class PageStore {
   // The next snapshot deletes the page. REQUIRES: the caller then destroys it.
   void remove(const Page& page);
 
-  // Reads the page on this thread if it is not in memory. Ends the process if that fails.
+  // Reads the page on this thread if it is not in memory. Returns null if that fails. The state
+  // then lacks the rows of the page, so its owner must discard it, with every result since.
   const std::shared_ptr<const std::string>& load(const std::shared_ptr<Page>& page);
+  // Describes the first failure of load(). Empty if there was none.
+  const std::string& damage() const { return damage_; }
   // Keeps bytes that were read on another thread. Returns false if they are not that page's.
   bool keep(const std::shared_ptr<Page>& page, std::string bytes);
 
@@ -61,6 +64,7 @@ class PageStore {
   std::vector<std::weak_ptr<Page>> writing_;
   std::deque<std::weak_ptr<Page>> cached_;  // durable and in memory; the oldest first
   std::vector<std::string> deleted_keys_;
+  std::string damage_;
 };
 
 }  // namespace warren::log

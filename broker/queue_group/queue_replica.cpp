@@ -10,6 +10,7 @@ namespace warren::queue_group {
 Result<void> QueueReplica::restore(
     const std::function<Result<void>(raft_group::GroupState&)>& load) {
   if (watcher_ != nullptr) watcher_->on_restored();
+  applied_ = {};
   state_ = std::make_unique<QueueState>(setting_.config.segment_span, setting_.config.parts);
   if (auto loaded = load(*state_); !loaded) return loaded;
   return state_->on_restored();

@@ -65,6 +65,7 @@ class QueueState final : public raft_group::GroupState {
   void read_parts_with(const PartReader& reader) override {
     machine_.stream_pages().store().set_reader(reader);
   }
+  std::string_view damage() override { return machine_.stream_pages().store().damage(); }
   void on_snapshot_durable() override { machine_.stream_pages().store().on_snapshot_durable(); }
 
   // Call after the last restore(). Fails if a part is missing.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "broker/base/check.h"
 
@@ -101,8 +102,19 @@ void Group::apply_entry(const raft::Entry& entry, BootTime now) {
           done.error().text);
     return true;
   });
+  if (suspend_if_damaged()) return;
   snapshots_.on_entry(entry);
   meter_.on_applied(entry.index, now);
+}
+
+// The replica continues as after a start with a damaged snapshot. Its log is intact.
+bool Group::suspend_if_damaged() {
+  if (!is_damaged() || is_suspended()) return false;
+  stop_leading();
+  suspension_.begin({snapshots_.index(), raft::Term(), true},
+                    std::string(replica_.state().damage()));
+  snapshots_.reset(raft::Index());
+  return true;
 }
 
 // The result does not depend on the earlier state, so suspended replicas agree with all others.
@@ -301,6 +313,7 @@ void Group::continue_handover(BootTime now) {
 }
 
 void Group::tick(BootTime now) {
+  suspend_if_damaged();
   if (const auto time = time_.to_keep(context_.config.boot_id, now))
     context_.store.keep_time(id_, *time);
   if (const raft::Index applied(replica_.state().applied().value);
@@ -374,12 +387,14 @@ void Group::cancel_install() {
 }
 
 raft::ProposeResult Group::propose(std::shared_ptr<const std::string> entry) {
+  if (is_damaged()) return {};
   const raft::ProposeResult result = context_.driver.propose(id_, std::move(entry));
   if (result.outcome == raft::ProposeOutcome::proposed) meter_.on_proposed(result.index);
   return result;
 }
 
 void Group::send(session::ToClient message) {
+  if (is_damaged() && !std::holds_alternative<session::NotLeader>(message.body)) return;
   context_.send(GroupId(id_.value), std::move(message));
 }
 

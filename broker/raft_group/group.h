@@ -96,7 +96,7 @@ class Group final : private Ports {
   void set_has_readers(bool has_readers) { has_readers_ = has_readers; }
   // False while the replica's state is being replaced, or may be wrong.
   bool is_readable() const {
-    return installing_ == Install::none && !status_.diverged && !is_suspended();
+    return installing_ == Install::none && !status_.diverged && !is_suspended() && !is_damaged();
   }
   // True if a reader may wait here, because new entries arrive without much delay.
   bool is_current(BootTime now) const;
@@ -141,6 +141,9 @@ class Group final : private Ports {
 
   void apply_entry(const raft::Entry& entry, BootTime now);
   void reset(const raft::Entry& entry, BootTime now);
+  bool is_damaged() const { return !replica_.state().damage().empty(); }
+  // Returns true if this call has suspended the replica.
+  bool suspend_if_damaged();
   void finish_applying(BootTime now);
   void report_absences(BootTime now);
   void continue_handover(BootTime now);

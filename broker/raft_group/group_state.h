@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/base/ids.h"
@@ -37,6 +38,9 @@ class GroupState {
   // A state may drop from memory what its durable snapshot has, and read it again with `reader`.
   // It keeps the parts that were restored or became durable before the first call.
   virtual void read_parts_with(const PartReader& /*reader*/) {}
+  // Not empty once a part that was needed could not be read. The state is wrong from then on, and
+  // nothing that was derived from it may leave the replica.
+  virtual std::string_view damage() { return {}; }
   // The parts of the last take_parts() are durable.
   virtual void on_snapshot_durable() {}
 

@@ -91,7 +91,7 @@ void read_suspended(Lane& lane, const proto::GroupRequest& request,
   const GroupId id(request.group());
   if (!is_suspended_queue_group(lane, id))
     return respond(group_error("the replica is no longer suspended"));
-  const queue_group::QueueState& state = lane.queues().find(id)->state();
+  queue_group::QueueState& state = lane.queues().find(id)->state();
   const EntryIndex applied = state.applied();
   auto read = queue::BackupRead::decode(request.data());
   const auto is_stored = [&](MessageId one) { return state.machine().names_entry(one.entry); };
@@ -101,6 +101,7 @@ void read_suspended(Lane& lane, const proto::GroupRequest& request,
     const raft_group::WallOffset wall = lane.groups().find(id)->own_wall_offset(
         {lane.reactor().now(), Stamp(lane.reactor().wall_ms())});
     const queue::IndexPage page = queue_group::list_group(state, *read, wall.ms, saved_records);
+    if (!state.damage().empty()) return respond(group_error(std::string(state.damage())));
     return respond(saved_page(applied, page.cursor, page.records));
   }
   std::vector<raft::Index> indexes;

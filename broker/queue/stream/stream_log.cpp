@@ -99,6 +99,7 @@ std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& 
   std::size_t dropped = trim_tail(record, now, effects);
   if (record.index) dropped += record.index->expire(now, max_drops_per_step, effects);
   for (std::size_t left = max_drops_per_step; left > 0 && record.messages.rows() > 0; --left) {
+    if (!pages_.store().damage().empty()) break;  // the record still counts the missing rows
     const auto first = first_row(record);
     const bool is_newest = record.messages.rows() == 1;
     const bool too_old = age_limit.excludes(*first) && (!is_newest || retention.may_become_empty);

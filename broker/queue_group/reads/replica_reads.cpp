@@ -105,6 +105,8 @@ void ReplicaReads::release(Job& job) const {
 
 void ReplicaReads::answer(Jobs& from, JobAt job, ReplicaAnswer answer) {
   release(*job);
+  if (answer.verdict != ReplicaVerdict::unavailable && !replica_.state().damage().empty())
+    answer = {};
   if (answer.verdict == ReplicaVerdict::unavailable)
     if (const auto status = groups_.status(id_)) answer.leader = NodeId(status->leader.node);
   if (!job->asker.has_left()) job->asker.done(std::move(answer));
