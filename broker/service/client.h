@@ -24,6 +24,7 @@
 namespace warren::service {
 
 class Channel;
+struct DoubtedNumbers;
 
 class Client {
  public:
@@ -82,6 +83,8 @@ class Client {
   OutgoingParts& parts() { return parts_; }
   std::size_t body_room() const { return sink_.body_room(); }
   ExclusiveQueues& exclusive_queues() { return *exclusive_queues_; }
+  // Shared by the SequenceGuards of its channels. Null until the first of them sets it.
+  std::shared_ptr<DoubtedNumbers>& doubted_numbers() { return doubted_numbers_; }
   PendingCloses& closes() { return closes_; }
   void add(Channel& channel) { channels_.push_back(&channel); }
   void remove(Channel& channel) { std::erase(channels_, &channel); }
@@ -116,6 +119,7 @@ class Client {
   OutgoingParts parts_;
   const std::shared_ptr<ExclusiveQueues> exclusive_queues_;
   PendingCloses closes_;
+  std::shared_ptr<DoubtedNumbers> doubted_numbers_;
   std::vector<Channel*> channels_;  // the open ones
   bool awaits_route_ = false, awaits_fetch_ = false, closing_ = false;
   CallbackGuard guard_;

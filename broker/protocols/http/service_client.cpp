@@ -124,12 +124,20 @@ asio::awaitable<Result<bool>> ServiceClient::publish(std::string exchange, std::
   else if (sent)
     sent = channel_->publisher().publish(message, ++last_tag_);
   sent = co_await await(sent, [this] { return published_.has_value(); });
+  // Each request is a connection of its own, so no SequenceGuard can stop a higher number.
+  const std::string advice =
+      message.properties.has_publisher && published_ != service::PublishResult::refused
+          ? " Publish it again before any higher x-publisher-sequence, or it will count as a "
+            "duplicate."
+          : "";
+  if (!sent && !advice.empty() && sent.error().code == ReplyCode::internal_error)
+    sent.error().text += "." + advice;
   if (!sent) co_return std::unexpected(sent.error());
   if (service::is_confirmed(*published_)) co_return !returned_;
   if (*published_ == service::PublishResult::over_limit)
     co_return fail(ReplyCode::content_too_large, std::string(service::storage_limit_reason));
   co_return fail(ReplyCode::precondition_failed,
-                 "Unable to publish message. Check queue limits, and its leader.");
+                 "Unable to publish message. Check queue limits, and its leader." + advice);
 }
 
 // REQUIRES: the caller keeps alive the data that the message's views refer to.

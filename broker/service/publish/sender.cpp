@@ -89,7 +89,10 @@ SelectiveRetry& Sender::enable_selective_retry(bool is_trusted) {
 }
 
 SequenceGuard& Sender::sequence_guard() {
-  if (!sequence_guard_) sequence_guard_ = std::make_unique<SequenceGuard>();
+  if (sequence_guard_) return *sequence_guard_;
+  std::shared_ptr<DoubtedNumbers>& numbers = client_.doubted_numbers();
+  if (!numbers) numbers = std::make_shared<DoubtedNumbers>();
+  sequence_guard_ = std::make_unique<SequenceGuard>(numbers);
   return *sequence_guard_;
 }
 

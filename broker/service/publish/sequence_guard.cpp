@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 #include <string_view>
 
 namespace warren::service {
@@ -21,12 +22,13 @@ Error SequenceGuard::refusal() {
 Result<void> SequenceGuard::admit(const Numbered& message, PublishTag tag) {
   const Number number = number_of(message);
   const auto [publisher, sequence, destination] = number;
-  if (has_lost_all_ ||
-      lost_.lower_bound({publisher, 0, 0}) != lost_.lower_bound({publisher, sequence, 0}))
+  std::set<Number>& lost = numbers_->lost;
+  if (numbers_->has_lost_all || follows_other_channel(number) ||
+      lost.lower_bound({publisher, 0, 0}) != lost.lower_bound({publisher, sequence, 0}))
     return std::unexpected(refusal());
-  lost_.erase(number);
+  lost.erase(number);
   if (tag == 0) return {};
-  in_doubt_.erase(number);
+  numbers_->in_doubt.erase(number);
   sent_.push_back({tag, number});
   return {};
 }
@@ -37,11 +39,28 @@ SequenceGuard::Sent* SequenceGuard::find(PublishTag tag) {
   return found != sent_.end() && found->tag == tag ? &*found : nullptr;
 }
 
+// It examines only the publisher's lowest number, because doubt() has marked higher ones of other
+// channels as lost.
+bool SequenceGuard::follows_other_channel(Number number) const {
+  if (numbers_->overflowed_by != 0 && numbers_->overflowed_by != id_) return true;
+  const auto [publisher, sequence, destination] = number;
+  const auto lowest = numbers_->in_doubt.lower_bound({publisher, 0, 0});
+  return lowest != numbers_->in_doubt.lower_bound({publisher, sequence, 0}) &&
+         lowest->second != id_;
+}
+
 void SequenceGuard::doubt(Number number) {
-  if (in_doubt_.size() < max_in_doubt)
-    in_doubt_.insert(number);
-  else
-    doubts_all_ = true;
+  auto& in_doubt = numbers_->in_doubt;
+  if (in_doubt.size() >= max_in_doubt) {
+    numbers_->has_lost_all |= numbers_->overflowed_by != 0 && numbers_->overflowed_by != id_;
+    numbers_->overflowed_by = id_;
+    return;
+  }
+  in_doubt[number] = id_;
+  const std::size_t publisher = std::get<0>(number);
+  const auto lowest = in_doubt.lower_bound({publisher, 0, 0});
+  for (auto one = lowest; one != in_doubt.end() && std::get<0>(one->first) == publisher; ++one)
+    if (one->second != lowest->second) numbers_->lost.insert(one->first);
 }
 
 void SequenceGuard::on_timed_out(PublishTag tag) {
@@ -58,8 +77,9 @@ void SequenceGuard::on_session_lost() {
   for (const Sent& sent : sent_)
     if (!sent.is_answered) doubt(sent.number);
   sent_.clear();
-  lost_ = in_doubt_;
-  has_lost_all_ = doubts_all_;
+  for (const auto& [number, guard] : numbers_->in_doubt)
+    numbers_->lost.insert(number);
+  numbers_->has_lost_all = numbers_->overflowed_by != 0;
 }
 
 }  // namespace warren::service

@@ -1,15 +1,19 @@
 // SequenceGuard: remembers the numbered messages of one channel that may not have reached their
 // queues. Once these are lost, no higher number may be sent before them, because a queue would then
-// confirm their retries as duplicates. Owned by the Sender; pure.
+// confirm their retries as duplicates. Channels are not ordered among each other, so for the
+// other channels of the connection they count as lost at once. Owned by the Sender; pure.
 // docs/internals/decisions/0016-numbers-and-keys.md.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string_view>
 #include <tuple>
+#include <utility>
 
 #include "broker/base/fifo.h"
 #include "broker/base/result.h"
@@ -17,6 +21,19 @@
 #include "broker/service/message.h"
 
 namespace warren::service {
+
+// The numbers of one connection that may not have reached their queues. They outlive their
+// channels.
+struct DoubtedNumbers {
+  // The publisher's hash, the sequence, and the destination's hash.
+  using Number = std::tuple<std::size_t, std::uint64_t, std::size_t>;
+
+  std::map<Number, std::uint64_t> in_doubt;  // with the guard that has sent each
+  std::set<Number> lost;
+  std::uint64_t last_guard = 0;
+  std::uint64_t overflowed_by = 0;  // the guard whose number did not fit, or 0
+  bool has_lost_all = false;
+};
 
 class SequenceGuard {
  public:
@@ -28,6 +45,10 @@ class SequenceGuard {
     std::string_view exchange, routing_key;  // a publisher may count for each queue separately
   };
   static Error refusal();
+
+  explicit SequenceGuard(
+      std::shared_ptr<DoubtedNumbers> numbers = std::make_shared<DoubtedNumbers>())
+      : numbers_(std::move(numbers)), id_(++numbers_->last_guard) {}
 
   // Whether the channel's client forwards messages, whose numbers are only data. `find` is called
   // once.
@@ -51,8 +72,7 @@ class SequenceGuard {
   void on_session_lost();
 
  private:
-  // The publisher's hash, the sequence, and the destination's hash.
-  using Number = std::tuple<std::size_t, std::uint64_t, std::size_t>;
+  using Number = DoubtedNumbers::Number;
   struct Sent {
     PublishTag tag = 0;
     Number number;
@@ -61,12 +81,13 @@ class SequenceGuard {
 
   static Number number_of(const Numbered& message);
   Sent* find(PublishTag tag);
+  bool follows_other_channel(Number number) const;
   void doubt(Number number);
 
+  const std::shared_ptr<DoubtedNumbers> numbers_;
+  const std::uint64_t id_;
   Fifo<Sent> sent_;  // by tag
-  std::set<Number> in_doubt_, lost_;
   std::optional<bool> is_exempt_;
-  bool doubts_all_ = false, has_lost_all_ = false;
 };
 
 }  // namespace warren::service
