@@ -131,8 +131,9 @@ cluster::LaneConfig lane_config(const config::Settings& settings) {
   config.compression = settings.compression;
   config.lead_patience = settings.lead_patience;
   config.lease = settings.routing_lease;
-  config.dead_refused = settings.dead_timeout_refused;
-  config.dead_silent = settings.dead_timeout_silent;
+  // A node delivers to its active consumers until its lease ends, so none may replace them earlier.
+  config.dead_refused = std::max(settings.dead_timeout_refused, settings.routing_lease);
+  config.dead_silent = std::max(settings.dead_timeout_silent, settings.routing_lease);
   return config;
 }
 

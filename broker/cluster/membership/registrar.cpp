@@ -188,7 +188,9 @@ bool Registrar::detect_dead_nodes(BootTime now) {
         "node {} is declared dead, because it is stopped or unreachable. Its exclusive and "
         "transient queues are deleted",
         catalog().node(node)->name);
-    command(catalog::NodeDead{node, catalog().node(node)->incarnation}, [](const auto*) {});
+    const auto own = dying_.insert(dying_.end(), node);
+    command(catalog::NodeDead{node, catalog().node(node)->incarnation},
+            [this, own](const auto*) { dying_.erase(own); });
   }
   return dying;
 }
@@ -268,6 +270,8 @@ void Registrar::renew(const proto::LeaseRequest& request,
     return respond(reply);
   }
   failures_.on_heard(node, lane_.reactor().now());
+  // A new lease would outlast the session of the node.
+  if (std::ranges::count(dying_, node) > 0) return respond(proto::LeaseReply());
   lane_.wake().groups().confirm_lead(catalog_group_id, [=, this](bool confirmed) {
     respond(confirmed && leads() ? grant(request) : proto::LeaseReply());
   });

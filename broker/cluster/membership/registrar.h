@@ -61,6 +61,7 @@ class Registrar {
   CatalogIndex planned_;                       // the layout that was planned last
   std::size_t commands_ = 0;                   // commands that have no outcome yet
   std::list<proto::NodeAddress> registering_;  // the registrations among those commands
+  std::list<NodeId> dying_;                    // the nodes that those commands declare dead
 };
 
 }  // namespace warren::cluster

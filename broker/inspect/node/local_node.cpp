@@ -151,7 +151,8 @@ Node LocalNode::detailed_row(const metrics::Moments& moments) {
   more.certificates = {health_.certificates()};
   more.revocation_lists = {health_.revocation_lists()};
   more.mapped_octets = file_mapped_bytes();
-  more.silence_ms = static_cast<std::uint64_t>(settings_.dead_timeout_silent.count());
+  more.silence_ms = static_cast<std::uint64_t>(
+      std::max(settings_.dead_timeout_silent, settings_.routing_lease).count());
   const std::lock_guard lock(mutex_);
   more.http_logins = http_logins_;
   more.resources = resources_.read(moments);
