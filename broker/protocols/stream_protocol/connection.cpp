@@ -34,7 +34,7 @@ void Connection::on_admitted() {
 }
 
 bool Connection::awaits_cluster() const {
-  return client_.awaits_cluster() || session_->is_busy();
+  return session_->is_busy();
 }
 
 // Its publishes wait for the end of an alarm, and there is no room for more.

@@ -82,6 +82,29 @@ class Publishers::Publisher final : public service::LogWriterSink {
     owner_.context_.client.flow_control().let_pass();
   }
 
+  // A named publisher gets no error, and resends the messages after the MetadataUpdate of
+  // on_tick().
+  void refuse(const Frame& frame, std::size_t entries) {
+    count(inspect::LogFlow::published, entries);
+    count(inspect::LogFlow::errored, entries);
+    if (!std::exchange(has_failed_, true))
+      log_failure("messages were not stored",
+                  {ReplyCode::internal_error,
+                   "an alarm is on, and waiting for its end would stop the connection's consumers; "
+                   "give them their own connection"});
+    has_gap_ = !reference_.empty();
+    if (!has_gap_) owner_.send_errors(frame, Code::stream_not_available);
+  }
+  // If a later id were stored, the stream would take the refused ones for duplicates.
+  bool has_gap() const { return has_gap_; }
+
+  // A MetadataUpdate also ends subscriptions, so it waits for the end of the alarm.
+  void on_tick(BootTime now) {
+    writer_->on_tick(now);
+    if (has_gap_ && writer_->is_idle() && owner_.context_.client.context().alarm().empty())
+      owner_.context_.drop_stream(stream_);
+  }
+
   std::size_t open_bytes() const { return open_bytes_; }
   bool is_for(std::string_view stream) const { return stream_ == stream; }
   bool has_reference(QueueId stream, std::string_view reference) const {
@@ -138,6 +161,7 @@ class Publishers::Publisher final : public service::LogWriterSink {
   metrics::Meter<inspect::LogFlow> flow_{metrics::Keep::minute};
   bool has_failed_ = false;  // its latest batch; a series of errors is logged once
   bool is_silent_ = false;
+  bool has_gap_ = false;
 };
 
 Publishers::Publishers(ConnectionContext& context) : context_(context) {}
@@ -180,20 +204,20 @@ void Publishers::retire(std::unique_ptr<Publisher> publisher) {
   if (!publisher->writer().is_idle()) retired_.push_back(std::move(publisher));
 }
 
-bool Publishers::publish(const Frame& frame) {
+bool Publishers::publish(const Frame& frame, bool is_refused) {
   const auto survey = survey_publish(frame, context_.settings.max_message_size);
   if (!survey) return false;
   const auto found = declared_.find(survey->publisher);
   if (found == declared_.end()) [[unlikely]] {
-    std::vector<std::uint64_t> ids;
-    PublishReader reader(frame);
-    for (PublishedEntry published; reader.next(published);)
-      ids.push_back(published.id);
-    send_outcomes(survey->publisher, ids, Code::publisher_does_not_exist);
+    send_errors(frame, Code::publisher_does_not_exist);
     return true;
   }
   if (survey->entries == 0) return true;
   Publisher& publisher = *found->second;
+  if (is_refused || publisher.has_gap()) [[unlikely]] {
+    publisher.refuse(frame, survey->entries);
+    return true;
+  }
   const std::size_t merge_bytes = context_.settings.merge_bytes;
   if (survey->stays_alone || publisher.open_bytes() + frame.content.size() > merge_bytes)
     publisher.submit();
@@ -208,6 +232,14 @@ void Publishers::flush() {
   for (Publisher* publisher : merging_)
     publisher->submit();
   merging_.clear();
+}
+
+void Publishers::send_errors(const Frame& frame, Code code) {
+  std::vector<std::uint64_t> ids;
+  PublishReader reader(frame);
+  for (PublishedEntry published; reader.next(published);)
+    ids.push_back(published.id);
+  send_outcomes(reader.publisher(), ids, code);
 }
 
 // No frame may exceed the client's size.
@@ -245,7 +277,7 @@ bool Publishers::remove_stream(std::string_view stream) {
 
 void Publishers::on_tick(BootTime now) {
   for (const auto& [id, publisher] : declared_)
-    publisher->writer().on_tick(now);
+    publisher->on_tick(now);
   for (const auto& publisher : retired_)
     publisher->writer().on_tick(now);
   std::erase_if(retired_, [](const auto& publisher) { return publisher->writer().is_idle(); });

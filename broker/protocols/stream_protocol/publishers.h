@@ -25,7 +25,8 @@ class Publishers {
   Result<void> declare(const DeclarePublisher& command, const catalog::QueueInfo& stream);
   void remove(const DeletePublisher& command);
   // Returns false, without effect, if the frame is malformed. Call flush() before the turn ends.
-  bool publish(const Frame& frame);
+  // With `is_refused`, its messages are not stored, because of an alarm.
+  bool publish(const Frame& frame, bool is_refused);
   // Submits the merged frames.
   void flush();
 
@@ -45,6 +46,7 @@ class Publishers {
   class Publisher;
 
   void retire(std::unique_ptr<Publisher> publisher);
+  void send_errors(const Frame& frame, Code code);
   void send_outcomes(std::uint8_t publisher, std::span<const std::uint64_t> ids, Code code);
 
   ConnectionContext& context_;

@@ -59,9 +59,20 @@ Session::Session(ConnectionContext& context)
       queries_(context),
       subscriptions_(make_subscription_handler(context)) {}
 
+bool Session::is_full() const {
+  return context_.client.awaits_cluster() || publishers_.has_too_many_ids();
+}
+
+// An alarm can last long, and the credit and offsets of subscriptions arrive behind the publishes.
+bool Session::refuses_publishes() const {
+  service::FlowControl& flow = context_.client.flow_control();
+  return !context_.client.context().alarm().empty() && subscriptions_->has_subscriptions() &&
+         !flow.blocked_by().empty() && !flow.bodies().waits() && is_full();
+}
+
 bool Session::is_busy() const {
   return awaits_authorizer_ || admin_.is_busy() || queries_.is_busy() ||
-         publishers_.has_too_many_ids() || subscriptions_->is_busy();
+         (is_full() && !refuses_publishes()) || subscriptions_->is_busy();
 }
 
 template <typename Command>
@@ -106,7 +117,7 @@ Session::Verdict Session::dispatch(const Frame& frame, Serve serve) {
 
 Session::Verdict Session::on_frame(const Frame& frame) {
   if (frame.key == request(Key::publish)) [[likely]]
-    return publishers_.publish(frame) ? Verdict::taken : Verdict::malformed;
+    return publishers_.publish(frame, refuses_publishes()) ? Verdict::taken : Verdict::malformed;
   if (frame.key == Credit::key)
     return dispatch<Credit>(frame, [this](const auto& one) { subscriptions_->add_credit(one); });
   if (frame.key == ConsumerUpdateResponse::key)

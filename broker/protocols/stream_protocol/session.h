@@ -51,6 +51,8 @@ class Session {
   Verdict dispatch(const Frame& frame, Serve serve);
   template <typename Command>
   void refuse(const Command& command, const Error& error);
+  bool is_full() const;
+  bool refuses_publishes() const;
   Verdict on_request(const Frame& frame);
   void exchange_versions(const ExchangeCommandVersions& command);
 
