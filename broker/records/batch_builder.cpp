@@ -34,6 +34,7 @@ Result<void> check_packed_entry(const Entry& entry) {
 
 StoredBatch BatchBuilder::finish(const BatchOrigin& origin) {
   CHECK(!empty());
+  copy_bytes_ = 0;
   const std::string filter_values = filter_values_.finish();
   const log::BatchHeader header{.records = std::exchange(records_, 0),
                                 .entries = std::exchange(entries_, 0),

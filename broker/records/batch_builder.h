@@ -41,15 +41,23 @@ inline Result<void> check_entry(const Entry& entry) {
   return entry.is_packed ? check_packed_entry(entry) : Result<void>{};
 }
 
+// For other protocols, each record gets a copy of its entry's filter value. The copies of a batch
+// may take max_unpacked_bytes.
+inline std::size_t filter_copy_bytes(const Entry& entry, std::optional<std::string_view> value) {
+  return value ? entry.records * value->size() : 0;
+}
+
 class BatchBuilder {
  public:
   // Makes room for a body of this size, such as that of the frame.
   void reserve(std::size_t bytes) { body_.reserve(bytes); }
   // False if the entry must begin another batch. An empty batch has room for any entry.
-  bool has_room(const Entry& entry) const {
-    return entries_ == 0 || (records_ + entry.records <= max_batch_records &&
-                             unpacked_bytes_ + entry.unpacked_bytes <= max_unpacked_bytes &&
-                             filter_values_.bytes() < max_filter_bytes);
+  bool has_room(const Entry& entry, std::optional<std::string_view> filter_value = {}) const {
+    return entries_ == 0 ||
+           (records_ + entry.records <= max_batch_records &&
+            unpacked_bytes_ + entry.unpacked_bytes <= max_unpacked_bytes &&
+            copy_bytes_ + filter_copy_bytes(entry, filter_value) <= max_unpacked_bytes &&
+            filter_values_.bytes() < max_filter_bytes);
   }
   // Copies the entry. REQUIRES: check_entry(entry) and has_room(entry).
   void add(const Entry& entry, std::optional<std::string_view> filter_value = {}) {
@@ -57,6 +65,7 @@ class BatchBuilder {
     filter_values_.add(filter_value);
     records_ += entry.records;
     ++entries_;
+    copy_bytes_ += filter_copy_bytes(entry, filter_value);
     if (entry.compression != Compression::none) unpacked_bytes_ += entry.unpacked_bytes;
   }
 
@@ -74,6 +83,7 @@ class BatchBuilder {
   std::string body_;
   FilterValuesWriter filter_values_;
   std::size_t unpacked_bytes_ = 0;  // of the compressed entries
+  std::size_t copy_bytes_ = 0;      // see filter_copy_bytes()
   std::uint32_t records_ = 0;
   std::uint32_t entries_ = 0;
 };

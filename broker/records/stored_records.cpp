@@ -78,18 +78,23 @@ Result<void> for_each_record(std::string_view stream, const RowView& row,
   RecordDecoder decoder({stream, header->user, header->may_impersonate});
   kafka::RecordToView to_view(stream, header->user);
   // Each record of a sub-entry gets a copy of its one filter value, which could take gigabytes.
+  // Only batches from an earlier release can exceed the limit.
   std::size_t filter_bytes = 0;
   const std::size_t max_filter_bytes = row.native.size() + max_unpacked_bytes;
-  return for_each_stored(
+  Result<void> read = for_each_stored(
       *header, row,
       [&](const EntryRecord& entry) {
         filter_bytes += entry.filter_value.value_or("").size();
-        RecordView view = decoder.decode(
-            entry.bytes, filter_bytes <= max_filter_bytes ? entry.filter_value : std::nullopt);
+        if (filter_bytes > max_filter_bytes) return;
+        RecordView view = decoder.decode(entry.bytes, entry.filter_value);
         view.offset_delta = entry.offset_delta;
         visit(view);
       },
       [&](const kafka::Record& record) { visit(to_view.convert(record)); });
+  if (!read || filter_bytes <= max_filter_bytes) return read;
+  return fail(
+      ReplyCode::content_too_large,
+      "its filter values are too large to copy into each record: read it with the stream protocol");
 }
 
 Result<void> for_each_entry(std::string_view stream, const RowView& row, const VisitEntry& visit) {

@@ -38,9 +38,10 @@ class RowCutter {
   }
 
   Outcome<> add(const records::Entry& entry, std::optional<std::string_view> filter_value) {
-    if (next_ < from_ && next_ + entry.records > from_) return add_unpacked(entry);
+    if (next_ < from_ && next_ + entry.records > from_) return add_unpacked(entry, filter_value);
     if (next_ >= from_) {
-      if (!builder_.has_room(entry) || builder_.bytes() + entry.bytes.size() > max_row_bytes)
+      if (!builder_.has_room(entry, filter_value) ||
+          builder_.bytes() + entry.bytes.size() > max_row_bytes)
         if (Outcome<> finished = finish_row(); !finished) return finished;
       builder_.add(entry, filter_value);
     }
@@ -49,12 +50,13 @@ class RowCutter {
   }
 
   // A run that read over AMQP can have stopped within a sub-entry batch.
-  Outcome<> add_unpacked(const records::Entry& entry) {
+  Outcome<> add_unpacked(const records::Entry& entry,
+                         std::optional<std::string_view> filter_value) {
     if (entry.compression != records::Compression::none)
       return refuse("a part of a compressed entry has been copied already");
     std::string_view rest = entry.data;
     while (const std::optional<records::Entry> record = records::take_entry(rest))
-      if (Outcome<> added = add(*record, std::nullopt); !added) return added;
+      if (Outcome<> added = add(*record, filter_value); !added) return added;
     return {};
   }
 

@@ -13,8 +13,7 @@ void FrameBuilder::reserve(std::size_t bytes) {
 }
 
 bool FrameBuilder::fits(const Piece& piece, const records::Entry& entry) const {
-  return piece.entries.has_room(entry) &&
-         piece.entries.bytes() + entry.bytes.size() <= options_.batch_bytes &&
+  return piece.entries.bytes() + entry.bytes.size() <= options_.batch_bytes &&
          piece.entries.records() + entry.records <= options_.batch_records;
 }
 
@@ -32,7 +31,15 @@ void FrameBuilder::add(const records::Entry& entry, std::uint64_t id,
     error_ = valid.error();
     return;
   }
-  if (pieces_.empty() || !fits(pieces_.back(), entry)) {
+  if (records::filter_copy_bytes(entry, filter_value) > records::max_unpacked_bytes) [[unlikely]] {
+    error_ = Error{ReplyCode::content_too_large,
+                   fmt::format("the filter value of a sub-entry batch takes more than {} bytes for "
+                               "its {} records: put fewer messages into it",
+                               records::max_unpacked_bytes, entry.records)};
+    return;
+  }
+  if (pieces_.empty() || !pieces_.back().entries.has_room(entry, filter_value) ||
+      !fits(pieces_.back(), entry)) {
     // Only the first piece reserves: a frame that unpacks to much has many small ones.
     const std::size_t room = std::min(std::exchange(expected_bytes_, 0), options_.batch_bytes);
     pieces_.emplace_back().entries.reserve(std::max(room, entry.bytes.size()));

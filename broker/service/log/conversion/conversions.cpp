@@ -104,9 +104,11 @@ std::size_t records_left_in(const StoredRow& batch) {
 
 std::unexpected<Error> damaged_row(std::string_view stream, const log::Row& row,
                                    const Error& cause) {
-  return fail(ReplyCode::internal_error,
-              fmt::format("the batch at offset {} of stream '{}' is damaged: {}", row.offset.value,
-                          stream, cause.text));
+  return fail(
+      ReplyCode::internal_error,
+      fmt::format("the batch at offset {} of stream '{}' {}: {}", row.offset.value, stream,
+                  cause.code == ReplyCode::content_too_large ? "cannot be converted" : "is damaged",
+                  cause.text));
 }
 
 std::size_t unpacked_size(const queue::Content& batch) {
