@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "broker/runtime/log.h"
+
 namespace warren::service {
 
 namespace {
@@ -57,24 +59,31 @@ const queue::Machine* Regrouper::led_machine(GroupId group) const {
 }
 
 // An older warrenctl pauses only the cleaner.
-bool Regrouper::must_rest() {
+std::string_view Regrouper::reason_to_rest() {
   const auto catalog = around_.definitions.catalog();
   const bool is_cleaner_paused = cleaner_pause_.holds(*catalog, step_began_);
-  return pause_.holds(*catalog, step_began_) || is_cleaner_paused || around_.cleaner.is_stopped() ||
-         (config_.is_low_on_resources && config_.is_low_on_resources());
+  if (pause_.holds(*catalog, step_began_) || is_cleaner_paused) return "a backup is running";
+  if (config_.is_low_on_resources && config_.is_low_on_resources())
+    return "a node is low on memory or disk space";
+  return {};
 }
 
 void Regrouper::step() {
   step_began_ = around_.lane.reactor().now();
   const queue::Machine* machine = led_machine(job_->group);
-  if (machine == nullptr || machine->term() != job_->term || must_rest()) return end_job();
+  if (around_.cleaner.is_stopped()) return end_job();
+  if (machine == nullptr || machine->term() != job_->term) return abandon("its leader has changed");
+  if (const std::string_view reason = reason_to_rest(); !reason.empty()) return abandon(reason);
   RegroupPass& pass = *job_->pass;
   memory_.set(2 * pass.window().memory_bytes());
   if (!pass.window().is_filled())
     return end_step(pass.window().fill(*machine) * listed_row_cost_bytes);
-  timer_.start(regroup_step_time_limit, [this] { end_job(); });
+  timer_.start(regroup_step_time_limit,
+               [this] { abandon("the disk or a quorum did not answer in time"); });
   if (!pass.ready().empty()) return commit();
   if (!pass.is_examined()) return read();
+  if (abandoned_.erase(job_->group) > 0)
+    runtime::log_info("group {}: its streams are regrouped again", job_->group);
   if (pass.has_omitted_rows()) take(job_->group, job_->clock);
   end_job();
 }
@@ -124,7 +133,7 @@ void Regrouper::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
     if (outcome.code == queue::OutcomeCode::ok)
       job_->written_bytes += command.mapped();
     else if (outcome.code != queue::OutcomeCode::queue_gone)
-      return end_job();
+      return abandon("a stream or the leader changed during the pass");
     if (undecided_.empty()) end_step(committing_bytes_);
   }
 }
@@ -134,6 +143,13 @@ void Regrouper::end_step(std::uint64_t bytes) {
       step_began_ +
       BootTime(static_cast<BootTime::rep>(bytes * 1'000'000'000 / config_.bytes_per_second));
   timer_.start(std::max(due - around_.lane.reactor().now(), BootTime(0)), [this] { step(); });
+}
+
+void Regrouper::abandon(std::string_view reason) {
+  if (std::exchange(abandoned_[job_->group], reason) != reason)
+    runtime::log_info("group {}: regrouping its streams is postponed, because {}", job_->group,
+                      reason);
+  end_job();
 }
 
 void Regrouper::end_job() {

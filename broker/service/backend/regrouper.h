@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string_view>
 
 #include "broker/catalog/regrouping.h"
 #include "broker/cluster/lane/lane.h"
@@ -45,19 +46,22 @@ class Regrouper final : public PartWorker, private GroupSink {
 
   void begin(GroupId group);
   const queue::Machine* led_machine(GroupId group) const;
-  bool must_rest();
+  std::string_view reason_to_rest();  // empty if there is none
   void step();
   void read();
   void commit();
   void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
   // The next step begins when the pace allows it.
   void end_step(std::uint64_t bytes);
+  // REQUIRES: `reason` is a literal.
+  void abandon(std::string_view reason);
   void end_job();
 
   const CleanerConfig config_;
   const std::size_t own_entry_bytes_;
   const Surroundings around_;
   std::map<GroupId, queue::StampClock> waiting_;
+  std::map<GroupId, std::string_view> abandoned_;  // the logged reasons, until a pass completes
   std::unique_ptr<Job> job_;
   Charge memory_;
   BackupPause pause_{catalog::regrouping_pause_parameter};
