@@ -33,6 +33,7 @@ std::set<std::string> deleted_blob_files(const Database& database) {
 }  // namespace
 
 bool LogScrub::read_piece(Database& database, std::size_t max_bytes) {
+  read_bytes_ = 0;
   if (groups_.empty()) {
     deleted_files_ = deleted_blob_files(database);
     // Read the list of groups from memory, so that a damaged table cannot end the pass.
@@ -55,6 +56,7 @@ bool LogScrub::read_group(const Database& database, std::size_t& budget) {
   DamageCounts& counts = damage_counts(database);
   RecordRange records(database, groups_.back(), next_, RecordRange::no_end, options);
   for (; records.valid(); records.next()) {
+    read_bytes_ += records.value().size();
     const auto key = parse_log_key(records.key());
     if (!key) continue;
     // An index may have records in several generations, which must be read in the same call.

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/integrity/damage_reports.h"
-
 namespace warren::cluster {
 
 namespace {
@@ -49,17 +47,14 @@ void Scrubber::verify_table() {
 
 void Scrubber::read_piece() {
   pool_.submit([this](storage::Database& database) {
-    const auto& scrubbed = storage::damage_counts(database).scrubbed_bytes;
-    const std::uint64_t before = scrubbed;
     const bool complete = scrub_.read_piece(database, piece_bytes);
     // A piece ends with a whole entry, which can be larger than the piece.
-    reactor_.post(
-        [this, complete, bytes = std::max<std::uint64_t>(scrubbed - before, piece_bytes)] {
-          if (!complete) return timer_.start(pause_after_reading(bytes), [this] { read_piece(); });
-          may_hurry_ = true;
-          const BootTime pause = (reactor_.now() - pass_began_) * pause_per_pass_time;
-          timer_.start(std::max<BootTime>(pause, least_pause), [this] { begin_pass(); });
-        });
+    reactor_.post([this, complete, bytes = std::max(scrub_.read_bytes(), piece_bytes)] {
+      if (!complete) return timer_.start(pause_after_reading(bytes), [this] { read_piece(); });
+      may_hurry_ = true;
+      const BootTime pause = (reactor_.now() - pass_began_) * pause_per_pass_time;
+      timer_.start(std::max<BootTime>(pause, least_pause), [this] { begin_pass(); });
+    });
   });
 }
 
