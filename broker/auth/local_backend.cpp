@@ -48,9 +48,6 @@ std::string best_administrator(const catalog::Snapshot& catalog, std::string_vie
   return best;
 }
 
-// Listings show this name for the connections of links.
-constexpr char link_user[] = "warren-federation";
-
 class OneVhostAuthorizer final : public Authorizer {
  public:
   explicit OneVhostAuthorizer(std::string vhost) : vhost_(std::move(vhost)) {}

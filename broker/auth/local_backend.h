@@ -11,6 +11,9 @@
 
 namespace warren::auth {
 
+// Listings show this name for the connections of links.
+inline constexpr char link_user[] = "warren-federation";
+
 class LocalBackend final : public Backend {
  public:
   explicit LocalBackend(CatalogSource catalog);

@@ -178,7 +178,8 @@ class ExchangeTransfer {
     else if (shovel::Clock::now() > unpaused_at_ + long_pause)
       runner_.set_blocked("a backup has paused the link");
     else if (is_full_)
-      runner_.set_blocked("a queue behind the exchange refuses messages: it may be full");
+      runner_.set_blocked(
+          "a queue behind the exchange refuses messages: it may be full or unavailable");
     else if (engine_.destination_end().is_blocked())
       runner_.set_blocked("this cluster has a resource alarm");
     else

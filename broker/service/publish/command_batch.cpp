@@ -7,6 +7,13 @@
 
 namespace warren::service {
 
+namespace {
+
+// Longer than an election or the switch of a queue.
+constexpr Milliseconds group_stall_time{5000};
+
+}  // namespace
+
 // A handful of groups: a scan beats a map.
 CommandBatch::PerGroup& CommandBatch::of(GroupId id) {
   for (PerGroup& group : gathered_)
@@ -39,6 +46,7 @@ void CommandBatch::publish(GroupId group, queue::Publish&& command) {
 void CommandBatch::part(GroupId group, queue::Part command) {
   PerGroup& to = of(group);
   to.publishes = true;
+  if (limits_waits()) to.bytes += command.octets.size();  // see Sender::send_piece()
   work_budget_.count_bytes(command.octets.size());
   to.commands.emplace_back(std::move(command));
 }
@@ -96,11 +104,21 @@ void CommandBatch::await_room(GroupId group, std::size_t bytes) {
   if (groups_.writable(group)) return;
   const auto* holding = dynamic_cast<const HoldingGroups*>(&groups_);
   if (holding != nullptr && holding->has_room_for_last_submitter(group)) return;
-  std::shared_ptr<Charge>& known = unwritable_[group];
+  Wait& wait = unwritable_[group];
+  std::shared_ptr<Charge>& known = wait.charge;
   if (known) return known->set(known->bytes() + bytes);
   known = std::make_shared<Charge>(budget_, Pool::pending);
   known->set(bytes);
+  if (limits_waits()) {
+    wait.limit = std::make_unique<runtime::Timer>(*wait_scheduler_);
+    wait.limit->start(group_stall_time, [this, group] {
+      unwritable_.at(group).is_stalled = true;
+      ++stalled_count_;
+      work_budget_.touch();
+    });
+  }
   auto resume = guard_.guard([this, group] {
+    if (is_stalled(group)) --stalled_count_;
     unwritable_.erase(group);
     work_budget_.touch();
   });

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 #include "broker/queue/client_command.h"
+#include "broker/runtime/timer.h"
 #include "broker/service/backend/groups.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/publish/content_block.h"
@@ -42,10 +43,23 @@ class CommandBatch {
   void flush();
   // Submits the commands as one log entry, after everything collected so far.
   void submit_whole(GroupId group, std::vector<queue::ClientCommand> commands);
-  bool awaits_room() const { return !unwritable_.empty(); }
+  bool awaits_room() const { return unwritable_.size() > stalled_count_; }
   bool awaits_room(GroupId group) const { return unwritable_.contains(group); }
 
+  // For a client whose channels must not wait for each other. A group that stays unwritable for
+  // some seconds is then stalled: the client stops waiting, and must publish nothing to that group.
+  void limit_waits(runtime::Scheduler& reactor) { wait_scheduler_ = &reactor; }
+  bool limits_waits() const { return wait_scheduler_ != nullptr; }
+  bool is_stalled(GroupId group) const {
+    return stalled_count_ > 0 && awaits_room(group) && unwritable_.at(group).is_stalled;
+  }
+
  private:
+  struct Wait {
+    std::shared_ptr<Charge> charge;  // the bytes that were submitted beyond the group's window
+    std::unique_ptr<runtime::Timer> limit;
+    bool is_stalled = false;
+  };
   struct PerGroup {
     GroupId id;
     bool publishes = false;
@@ -65,8 +79,9 @@ class CommandBatch {
   std::vector<std::pair<GroupId, queue_group::Acknowledge>> acknowledged_;
   ContentBlock common_block_;  // of messages for several groups
   boost::container::small_vector<GroupId, 8> common_groups_;
-  // For each unwritable group, the bytes that the client has submitted beyond its window.
-  boost::container::flat_map<GroupId, std::shared_ptr<Charge>> unwritable_;
+  boost::container::flat_map<GroupId, Wait> unwritable_;
+  std::size_t stalled_count_ = 0;
+  runtime::Scheduler* wait_scheduler_ = nullptr;
   CallbackGuard guard_;
 };
 

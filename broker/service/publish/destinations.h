@@ -60,6 +60,7 @@ struct Upload {
   std::vector<Bytes> pieces;  // kept here only for a return or a reply
   std::uint64_t octets = 0;   // of all pieces so far
   Enlistment enlistment;
+  std::vector<GroupId> incomplete = {};  // the groups that were stalled, and lack a piece
 
   // A publish command uses up its parts, so each target of one group has an upload of its own.
   queue::UploadId id_for(const Target& target) const {

@@ -1,5 +1,6 @@
 #include "broker/service/publish/sender.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <iterator>
 #include <optional>
@@ -7,6 +8,7 @@
 #include <string_view>
 #include <utility>
 #include <vector>
+#include "broker/auth/local_backend.h"
 #include "broker/service/publish/direct_enqueue.h"
 #include "broker/service/publish/extension_headers.h"
 #include "broker/service/publish/message_headers.h"
@@ -49,6 +51,10 @@ ConfirmTracker::Vote vote_of(queue::OutcomeCode code) {
   return code == Code::timed_out || code == Code::session_ended ? Vote::unknown : Vote::no;
 }
 
+bool lacks_piece(const Upload& upload, GroupId group) {
+  return std::ranges::count(upload.incomplete, group) > 0;
+}
+
 }  // namespace
 
 queue::Publish command_of(const Message& message, const Delay& delay, const Upload* upload,
@@ -85,6 +91,9 @@ Sender::~Sender() = default;
 
 SelectiveRetry& Sender::enable_selective_retry(bool is_trusted) {
   if (!selective_retry_) selective_retry_ = std::make_unique<SelectiveRetry>(client_, is_trusted);
+  // Federation links share their connection, and each of them retries what is refused.
+  if (is_trusted && client_.login().user().name == auth::link_user)
+    client_.batch().limit_waits(client_.context().reactor());
   return *selective_retry_;
 }
 
@@ -133,8 +142,8 @@ void Sender::send(const Message& message, PublishTag tag, const Destinations& to
   has_unconfirmed_ |= tag == 0;
   sequencer_.add_undecided(to.groups.size());
   storage_gate_.charge_publish(to, command.content.size() + command.upload_octets);
-  if (selective_retry_ && selective_retry_->tracks(tag)) [[unlikely]]
-    return send_tracked(std::move(command), tag, to, upload);
+  if (selective_retry_ && tag != 0) [[unlikely]]
+    return send_retriable(std::move(command), tag, to, upload);
   for (std::size_t i = 0; i + 1 < to.groups.size(); ++i) {
     queue::Publish copy = command;
     copy.queues = to.groups[i].queues;
@@ -144,28 +153,47 @@ void Sender::send(const Message& message, PublishTag tag, const Destinations& to
   batch.publish(to.groups.back().group, std::move(command));
 }
 
-void Sender::send_tracked(queue::Publish command, PublishTag tag, const Destinations& to,
-                          const Upload* upload) {
-  command.names_refusers = true;
+void Sender::send_retriable(queue::Publish command, PublishTag tag, const Destinations& to,
+                            const Upload* upload) {
+  CommandBatch& batch = client_.batch();
+  const bool is_tracked = selective_retry_->tracks(tag);
+  command.names_refusers = is_tracked;
   for (std::uint64_t index = 0; index < to.groups.size(); ++index) {
     const Target& target = to.groups[index];
+    const std::uint64_t number = is_tracked ? index << SelectiveRetry::tag_bits | tag : tag;
+    if (batch.is_stalled(target.group) || (command.upload && lacks_piece(*upload, target.group))) {
+      if (command.upload)
+        batch.add(target.group,
+                  queue::DropUpload{sequencer_.origin(Purpose::none), upload->id_for(target)});
+      on_published(number, {queue::OutcomeCode::rejected, 0});
+      continue;
+    }
     queue::Publish copy = command;
-    copy.origin = sequencer_.origin(Purpose::publish, index << SelectiveRetry::tag_bits | tag);
+    copy.origin = sequencer_.origin(Purpose::publish, number);
     copy.queues = target.queues;
     if (copy.upload) copy.upload = upload->id_for(target);
-    client_.batch().publish(target.group, std::move(copy));
+    batch.publish(target.group, std::move(copy));
   }
 }
 
 void Sender::send_piece(Upload& upload, Bytes piece) {
   upload.octets += piece.size();
+  CommandBatch& batch = client_.batch();
+  const bool may_refuse = batch.limits_waits() && selective_retry_ && upload.tag != 0;
+  // A stalled group would keep the client's upload window full, so only its own window applies.
+  const std::size_t counted = may_refuse ? 0 : piece.size();
   for (const Target& target : upload.to.groups) {
-    client_.batch().part(target.group, {sequencer_.origin(Purpose::part, piece.size()),
-                                        upload.id_for(target),
-                                        {piece.owner(), {}, {}, {}, piece.view()},
-                                        target.queues});
-    uploading_bytes_ += piece.size();
-    client_.flow_control().add_uploading(std::ssize(piece));
+    if (lacks_piece(upload, target.group)) continue;
+    if (may_refuse && batch.is_stalled(target.group)) {
+      upload.incomplete.push_back(target.group);
+      continue;
+    }
+    batch.part(target.group, {sequencer_.origin(Purpose::part, counted),
+                              upload.id_for(target),
+                              {piece.owner(), {}, {}, {}, piece.view()},
+                              target.queues});
+    uploading_bytes_ += counted;
+    client_.flow_control().add_uploading(static_cast<std::int64_t>(counted));
   }
   if (upload.returns || !upload.to.replies.empty()) upload.pieces.push_back(std::move(piece));
 }

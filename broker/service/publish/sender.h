@@ -67,8 +67,9 @@ class Sender {
 
  private:
   void count(PublishTag tag, ConfirmTracker::Vote vote);
-  void send_tracked(queue::Publish command, PublishTag tag, const Destinations& to,
-                    const Upload* upload);
+  // For a channel with selective retries, whose publishes a stalled group refuses.
+  void send_retriable(queue::Publish command, PublishTag tag, const Destinations& to,
+                      const Upload* upload);
   const Destinations& select_for_retry(PublishTag tag, const Destinations& routed);
 
   Client& client_;
