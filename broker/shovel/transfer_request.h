@@ -61,7 +61,8 @@ struct TransferRequest {
   // Optional. With it, the engine never cancels a consumer that has deliveries in flight, so a stop
   // only ends the credit. REQUIRES: `until_drained`, and neither `reconnect` nor `save_position`.
   Rescue* rescue = nullptr;
-  // Optional. Once it returns true, the source gets no more credit. REQUIRES: `rescue`.
+  // Optional. Once it returns true, the source gets no more credit. REQUIRES: `rescue`, or else
+  // `has_demand`. It is then called only without a consumer and messages, and ends the transfer.
   std::function<bool()> has_enough;
   bool mandatory = false;
   // A message may be routed to several queues. Unless the destination reports which of them refused

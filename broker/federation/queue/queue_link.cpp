@@ -1,5 +1,6 @@
 // QueueLink: moves messages from an upstream queue to a federated queue while that queue's
 // consumers wait for them. It creates nothing that must be deleted later. One thread.
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -23,6 +24,14 @@ namespace {
 
 // The engine asks the upstream for its backlog every five seconds, unless a backup has paused it.
 constexpr std::chrono::seconds longest_silence{15};
+// An idle link checks its permission rarely, because the upstream logs each check as an error.
+constexpr int reconnect_delays_per_check = 60;
+constexpr std::chrono::seconds longest_counted_delay{5};
+
+// Warren and RabbitMQ name the queue's type when they refuse a consumer's priority.
+bool is_refusal_of_stream(const std::string& error) {
+  return error.ends_with("of queue type rabbit_stream_queue");
+}
 
 class QueueTransfer {
  public:
@@ -58,14 +67,19 @@ class QueueTransfer {
     shovel::Outcome<> done =
         co_await engine_.open(route.upstream, route.downstream, runner_.connection_name());
     if (done) done = co_await declare_upstream();
-    if (done && !demand_->wants_messages()) done = co_await check_read_permission();
-    if (done) {
+    while (done && !runner_.is_stopping()) {
+      if (!demand_->wants_messages()) done = co_await check_read_permission();
+      if (!done) break;
       intake_ = Intake::accepts;
       heard_at_ = shovel::Clock::now();
       done = shovel::without_value(co_await engine_.transfer(request_for(route)));
       intake_ = Intake::closed;
     }
     co_await engine_.disconnect();
+    if (!done && is_refusal_of_stream(done.error()))
+      co_return shovel::fault(
+          "the upstream's queue '{}' is a stream, which a link cannot read: use a shovel",
+          runner_.spec().source);
     if (!done) co_return std::unexpected(to_link_error(done.error()));
     co_return done;
   }
@@ -102,7 +116,7 @@ class QueueTransfer {
         co_await upstream.subscribe({.queue = runner_.spec().source,
                                      .arguments = {{"x-priority", "permission check"}},
                                      .prefetch = 1});
-    if (!started && upstream.inbox().code != 406)
+    if (!started && (upstream.inbox().code != 406 || is_refusal_of_stream(started.error())))
       co_return shovel::fault("the upstream: {}", started.error());
     if (const shovel::Outcome<> reopened = co_await upstream.reopen(); !reopened)
       co_return shovel::fault("the upstream: {}", reopened.error());
@@ -120,6 +134,12 @@ class QueueTransfer {
     request.has_demand = [this] {
       update_status();
       return demand_->wants_messages();
+    };
+    const auto delay =
+        std::min<shovel::Clock::duration>(spec.upstream.reconnect_delay, longest_counted_delay);
+    request.has_enough = [this,
+                          check_at = shovel::Clock::now() + reconnect_delays_per_check * delay] {
+      return !demand_->wants_messages() && shovel::Clock::now() >= check_at;
     };
     // AMQP does not tell whether a queue is auto-delete, but the two are usually declared alike.
     request.may_be_auto_delete = spec.declaration.auto_delete;
@@ -172,7 +192,7 @@ class QueueTransfer {
   void update_status() {
     if (intake_ == Intake::closed) return;
     if (intake_ == Intake::refuses)
-      runner_.set_blocked("the federated queue refuses messages: it may be full");
+      runner_.set_blocked("the federated queue refuses messages: it may be full or unavailable");
     else if (engine_.destination_end().is_blocked())
       runner_.set_blocked("this cluster has a resource alarm, which blocks publishers");
     else if (const std::string& problem = engine_.source_end().inbox().problem; !problem.empty())
