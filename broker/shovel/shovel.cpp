@@ -288,13 +288,21 @@ class Shovel::Impl {
 
   asio::awaitable<Outcome<>> transfer(TransferRequest request) {
     set_running();
-    const Outcome<TransferResult> result = co_await engine_.transfer(std::move(request));
+    Outcome<TransferResult> result = co_await engine_.transfer(request);
+    if (result == TransferResult::deferred) result = co_await rewind(std::move(request));
     running_ = false;
     const bool was_stalled = !reason_.empty() || engine_.destination_end().is_blocked();
     // Streams are excluded, because they count no deliveries.
     if (!result && was_stalled && result.error().starts_with("the source"))
       lost_source_while_stalled_ = !definition_.source.exchange && cursor_.is_stream() == false;
     co_return without_value(result);
+  }
+
+  asio::awaitable<Outcome<TransferResult>> rewind(TransferRequest request) {
+    if (const Outcome<> opened = co_await cursor_.open(request.queue, true); !opened)
+      co_return std::unexpected(opened.error());
+    request.arguments = cursor_.consumer_arguments();
+    co_return co_await engine_.transfer(std::move(request));
   }
 
   TransferRequest request_for(const std::string& queue) {
@@ -308,6 +316,7 @@ class Shovel::Impl {
             .may_fan_out = may_fan_out(),
             .address =
                 [this, forwarding](Message& message) {
+                  if (cursor_.must_rewind_before(message)) return false;
                   cursor_.on_published(message);
                   forwarding.apply(message, std::chrono::system_clock::now());
                   return true;

@@ -71,6 +71,7 @@ StreamCursor::StreamCursor(const Definition& definition, TransferEngine& engine,
 asio::awaitable<Outcome<>> StreamCursor::open(std::string queue, std::optional<bool> is_stream) {
   if (engine_.is_stopping()) co_return fault("stopped");
   published_.clear();
+  may_have_missed_ = false;
   is_stream_ = is_stream;
   arguments_ = definition_.consumer_arguments;
   const amqp::FieldValue* configured = definition_.consumer_arguments.find(stream_offset_name);
@@ -83,10 +84,14 @@ asio::awaitable<Outcome<>> StreamCursor::open(std::string queue, std::optional<b
   if (position_->source != source_ || is_stream == false) *position_ = {};
   if (position_->source.empty()) {
     // Without this, an interruption before the first record would skip those that arrive meanwhile.
-    if (first == "next" && is_stream.value_or(configured != nullptr))
+    if ((first == "next" || first == "last") && is_stream != false)
       *position_ = {.source = source_, .since_s = static_cast<std::uint64_t>(std::time(nullptr))};
     co_return Outcome<>();
   }
+  // A probe could delete an auto-delete queue, so the first message tells what the source is.
+  may_have_missed_ = !is_stream.has_value() && configured == nullptr && !position_->record &&
+                     position_->since_s != 0;
+  if (may_have_missed_) co_return Outcome<>();
   if (const Outcome<> verified = co_await verify(std::move(queue)); !verified)
     co_return fault("the source: {}", verified.error());
   if (!position_->source.empty()) arguments_.set(stream_offset_name, start());
@@ -163,6 +168,10 @@ std::optional<std::uint64_t> StreamCursor::remaining() const {
 std::optional<std::uint64_t> StreamCursor::confirmed_offset() const {
   if (!position_->record || !position_->is_confirmed) return std::nullopt;
   return position_->record->offset;
+}
+
+bool StreamCursor::must_rewind_before(const Message& message) {
+  return std::exchange(may_have_missed_, false) && stream_record_of(message).has_value();
 }
 
 void StreamCursor::on_published(const Message& message) {

@@ -119,6 +119,8 @@ void ShovelJobs::supervise(const catalog::Snapshot& catalog, const JobLease& lea
         key, catalog::DeleteParameter{parameter.vhost, parameter.component, parameter.name});
   own.status = running->shovel.status();
   if (own.status == claim.status) return;
+  if (StoredPosition& position = positions_.at(key); !position.is_start_saved())
+    return position.save(writer_);
   const bool has_same_state =
       json_util::text_at(claim.status, "state") == json_util::text_at(own.status, "state");
   if (has_same_state && reactor_.now() < running->noted + shovel_counters_period) return;

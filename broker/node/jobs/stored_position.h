@@ -21,11 +21,15 @@ class StoredPosition {
   // Returns true if another node, a restore or a new shovel of this name has changed the stored
   // position. That one then counts, and the shovel must be restarted.
   bool follow(const catalog::Snapshot& catalog);
-  bool is_saved() const { return position_->text() == stored_; }
+  bool is_saved() const { return text_to_store() == stored_; }
+  // False while another node would start as configured, and could skip records.
+  bool is_start_saved() const;
   // Does nothing while a write is in flight, so repeat it until is_saved().
   void save(CatalogWriter& writer);
 
  private:
+  std::string text_to_store() const;
+
   std::string name_;
   std::shared_ptr<shovel::StreamPosition> position_ = std::make_shared<shovel::StreamPosition>();
   std::string stored_, sent_;  // the last texts that were read and written
