@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "broker/catalog/names.h"
+#include "broker/catalog/shovel_records.h"
 #include "broker/catalog/topics/epoch_editor.h"
 
 namespace warren::catalog {
@@ -48,6 +49,10 @@ Result<void> MetadataEditor::run(const PutParameter& command) {
 }
 
 Result<void> MetadataEditor::run(const DeleteParameter& command) {
+  if (command.component == internal_component && tables_.level >= guarded_shovel_records_level &&
+      is_record_of_existing_shovel(tables_.parameters, command.name))
+    return fail(ReplyCode::resource_locked,
+                fmt::format("parameter '{}' belongs to a shovel that exists", command.name));
   if (!tables_.parameters.erase({command.vhost, command.component, command.name}))
     return fail(ReplyCode::not_found, fmt::format("no parameter '{}'", command.name));
   if (command.component == internal_component)

@@ -1,3 +1,4 @@
+#include "broker/catalog/shovel_records.h"
 #include "tests/unit/broker/catalog/fixture.h"
 
 namespace warren::catalog {
@@ -55,6 +56,22 @@ TEST_F(Metadata, OfTwoClaimsTheFirstWins) {
   ok(DeleteParameter{"", internal_component, "lock"});
   refused(claim("3", "2"), ReplyCode::resource_locked,
           "parameter 'lock' was changed by another request: try again");
+}
+
+TEST_F(Metadata, ALateCleanupKeepsTheRecordsOfARecreatedShovel) {
+  const Tags records{"shovel/%2F/a/b", "stream-position/shovel/%2F/a/b"};
+  ok(PutParameter{"/", "shovel", "a/b", "{}"});
+  ok(PutParameter{"", internal_component, records[0], "1"});
+  ok(DeleteParameter{"", internal_component, records[0]});  // as released versions apply it
+  ok(RaiseLevel{guarded_shovel_records_level});
+  for (const std::string& name : records) {
+    ok(PutParameter{"", internal_component, name, "1"});
+    refused(DeleteParameter{"", internal_component, name}, ReplyCode::resource_locked,
+            "parameter '" + name + "' belongs to a shovel that exists");
+  }
+  ok(DeleteParameter{"/", "shovel", "a/b"});
+  for (const std::string& name : records)
+    ok(DeleteParameter{"", internal_component, name});
 }
 
 TEST_F(Metadata, ParametersNeedTheirPlace) {
