@@ -4,42 +4,73 @@
 #include <array>
 #include <cstddef>
 #include <cstring>
+#include <utility>
 #include <vector>
 
 namespace warren {
 
 namespace {
 
-// `uri` is the text after "://". Appends views into it, in order.
+constexpr std::string_view scheme_separator = "://";
+
+// Whether the text, which follows "://", has no account, or ends with a host behind its account.
+bool reaches_host(std::string_view text) {
+  if (text.contains('@') || text.starts_with('[')) return true;
+  const std::string_view authority = text.substr(0, text.find_first_of("/?"));
+  const std::size_t colon = authority.find(':');
+  return colon == text.npos || (colon + 1 < authority.size() &&
+                                authority.find_first_not_of("0123456789", colon + 1) == text.npos);
+}
+
+// `uri` is the text after "://". Appends views into it, which are in order and do not overlap.
 void find_secrets_in_uri(std::string_view uri, std::vector<std::string_view>& secrets) {
-  std::vector<std::string_view> in_query;
-  std::size_t account_limit = uri.size();
-  for (std::size_t start = uri.find('?'); start != uri.npos;) {
-    const std::size_t end = uri.find('&', start + 1);
-    const std::string_view parameter = uri.substr(start + 1, end - start - 1);
-    const std::size_t equals = parameter.find('=');
-    if (equals != uri.npos && is_secret_name(parameter.substr(0, equals))) {
-      in_query.push_back(parameter.substr(equals + 1));
-      account_limit = std::min(account_limit, start);
+  std::vector<std::pair<std::size_t, std::size_t>> ranges;
+  std::size_t at = uri.rfind('@');
+  for (std::size_t start = uri.find_first_of("?&"); start != uri.npos;) {
+    std::size_t end = uri.find_first_of("?&=", start + 1);
+    if (end != uri.npos && uri[end] == '=' &&
+        is_secret_name(uri.substr(start + 1, end - start - 1))) {
+      const std::size_t value = end + 1;
+      end = std::min(uri.find('&', value), uri.size());
+      ranges.emplace_back(value, end);
+      if (value <= at && at < end && reaches_host(uri.substr(0, start))) at = uri.rfind('@', start);
     }
-    start = end;
+    start = uri.find_first_of("?&", end);
   }
-  const std::size_t colon = uri.find(':'), at = uri.rfind('@', account_limit);
-  if (at != uri.npos && colon < at) secrets.push_back(uri.substr(colon + 1, at - colon - 1));
-  secrets.insert(secrets.end(), in_query.begin(), in_query.end());
+  if (const std::size_t colon = uri.find(':'); at != uri.npos && colon < at)
+    ranges.emplace_back(colon + 1, at);
+  std::ranges::sort(ranges);
+  for (auto range = ranges.begin(); range != ranges.end();) {
+    auto [start, end] = *range;
+    for (; range != ranges.end() && range->first <= end; ++range)
+      end = std::max(end, range->second);
+    secrets.push_back(uri.substr(start, end - start));
+  }
+}
+
+// Where the next URI of a list begins. Any other "://" may be part of a password.
+std::size_t end_of_uri(std::string_view text, std::string_view terminators) {
+  constexpr std::array<std::string_view, 6> schemes{"amqp://",  "amqps://", "http://",
+                                                    "https://", "ldap://",  "ldaps://"};
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (terminators.contains(text[at])) return at;
+    const auto follows = [&](std::string_view one) { return text.substr(at + 1).starts_with(one); };
+    if (std::string_view(" ,;'").contains(text[at]) && std::ranges::any_of(schemes, follows))
+      return at;
+  }
+  return text.size();
 }
 
 std::vector<std::string_view> find_uri_secrets(std::string_view text) {
-  constexpr std::string_view separator = "://";
   std::vector<std::string_view> secrets;
   // A quote ends a URI only in a text that quotes it, such as JSON. Elsewhere it may be part of a
   // password.
-  const char* const terminators = text.find('"') < text.find(separator) ? "\"\n" : "\n";
-  for (std::size_t at = text.find(separator); at != text.npos;) {
-    text.remove_prefix(at + separator.size());
-    at = text.find(separator);
-    const std::string_view uri = text.substr(0, at);
-    find_secrets_in_uri(uri.substr(0, uri.find_first_of(terminators)), secrets);
+  const char* const terminators = text.find('"') < text.find(scheme_separator) ? "\"\n" : "\n";
+  while (text.contains(scheme_separator)) {
+    text.remove_prefix(text.find(scheme_separator) + scheme_separator.size());
+    const std::size_t end = end_of_uri(text, terminators);
+    find_secrets_in_uri(text.substr(0, end), secrets);
+    text.remove_prefix(end);
   }
   return secrets;
 }

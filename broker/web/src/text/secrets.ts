@@ -5,6 +5,7 @@ import { asText } from "./untrusted";
 // A stored URI may be malformed, so everything from its user to its last @ counts as the password.
 const redacted = (text: string) =>
   text
+    .replace(/(\/\/[^:/?@[]*):(?!\d+[/?])[^@]*@/, "$1:[redacted]@")
     .replace(/([?&]password=)[^&]*/g, "$1[redacted]")
     .replace(/(\/\/[^:]*):.*@/s, "$1:[redacted]@");
 

@@ -25,6 +25,14 @@ TEST(Secrets, APasswordIsHiddenEvenIfItIsNotEscaped) {
     EXPECT_EQ(without_uri_secrets("amqp://u:" + password + "@h:1/v"), "amqp://u:********@h:1/v");
 }
 
+TEST(Secrets, APasswordMayLookLikeAnotherUriOrAQuery) {
+  for (const std::string password : {"p://q", "://", "p@q://r", "amqp://q", "p,q://r:s",
+                                     "p?token=q&r", "1?token=q&r", "p@q?token=r&s"})
+    EXPECT_EQ(without_uri_secrets("amqp://u:" + password + "@h:1/v"), "amqp://u:********@h:1/v");
+  EXPECT_EQ(without_uri_secrets("amqp://u:p?token=q@h:1/v"), "amqp://u:********");
+  EXPECT_EQ(without_uri_secrets("amqps://h?password=p://q"), "amqps://h?password=********");
+}
+
 TEST(Secrets, EveryUriAndItsQueryAreSearched) {
   EXPECT_EQ(without_uri_secrets("amqp://a:b@h,amqps://i:1?password=c@d&verify=x"),
             "amqp://a:********@h,amqps://i:1?password=********&verify=x");
