@@ -6,7 +6,7 @@ import { ExchangeLink, NodeLink, PolicyLink, QueueLink } from "../components/lin
 import { State } from "../components/status";
 import { notifyOutcome } from "../components/Toasts";
 import { Value } from "../components/values";
-import { type Column, numberColumn, optional, vhostColumn } from "../lists/columns";
+import { type Column, clipped, numberColumn, optional, vhostColumn } from "../lists/columns";
 import { List } from "../lists/List";
 import { scoped } from "../lists/VhostFilter";
 import { mayMakePolicy } from "../session/access";
@@ -38,6 +38,7 @@ const columns: Column<FederationLink>[] = [
   {
     label: "Exchange or queue",
     field: "name",
+    clipped: true,
     render: ({ type, vhost, name }) => (
       <>
         {type === "queue" ? (
@@ -49,10 +50,11 @@ const columns: Column<FederationLink>[] = [
       </>
     ),
   },
-  vhostColumn,
+  clipped(vhostColumn),
   {
     label: "Upstream",
     field: "upstream",
+    clipped: true,
     render: (link) => (
       <>
         <Name>{link.upstream}</Name>
@@ -73,6 +75,7 @@ const columns: Column<FederationLink>[] = [
   {
     label: "Last error",
     field: "last_error",
+    clipped: true,
     render: ({ error, last_error, last_error_ms }) =>
       (error ?? last_error) && (
         <>

@@ -49,8 +49,8 @@ function stateOf({ value: { paused } }: Upstream) {
 }
 
 const columns: Column<Upstream>[] = [
-  { label: "Name", field: "name" },
-  vhostColumn,
+  clipped({ label: "Name", field: "name" }),
+  clipped(vhostColumn),
   clipped({
     label: "URI",
     field: "value.uri",
