@@ -13,7 +13,11 @@ void Output::payload(const queue::Content& content) {
 
 void Output::add_large_payload(const Bytes& bytes, bool last) {
   if (is_finished_) return;
-  buffer().append(bytes);
+  if (value_)
+    value_->write(bytes, buffer());
+  else
+    buffer().append(bytes);
+  if (last) value_.reset();
   mark_delivered();
   if (last) buffer().append_all(*std::exchange(held_, nullptr));
   work_budget_.touch();

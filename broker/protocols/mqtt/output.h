@@ -5,9 +5,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <utility>
 
 #include "broker/amqp_codec/output_buffer.h"
 #include "broker/protocols/common/bounded_output.h"
+#include "broker/protocols/mqtt/codec/large_value.h"
 #include "broker/queue/content.h"
 #include "broker/service/client.h"
 
@@ -28,6 +30,12 @@ class Output final : public protocols::BoundedOutput {
   // One of these two follows the head of a PUBLISH. REQUIRES: has_room() was true before the head.
   void payload(const queue::Content& content);
   void begin_large_payload() { held_ = std::make_unique<amqp::OutputBuffer>(); }
+  // Replaces both the head and begin_large_payload().
+  void begin_large_value(std::unique_ptr<LargeValue> value) {
+    work_budget_.touch();
+    value_ = std::move(value);
+    begin_large_payload();
+  }
   void add_large_payload(const Bytes& bytes, bool last);
   // Packets that are written after this call are never sent.
   void finish();
@@ -43,6 +51,7 @@ class Output final : public protocols::BoundedOutput {
 
   service::WorkBudget& work_budget_;
   std::unique_ptr<amqp::OutputBuffer> held_;
+  std::unique_ptr<LargeValue> value_;
   bool is_finished_ = false;
 };
 

@@ -57,6 +57,25 @@ def test_an_amqp10_client_answers_a_request(caller, cluster, requests):
         "user_properties": [("count", "5")]})
 
 
+@pytest.mark.parametrize("qos", [0, 1])
+def test_a_large_amqp10_value_is_converted_like_a_small_one(peer, cluster, name, qos):
+    client = peer()
+    client.subscribe(name, qos=qos)
+    text = "é" * 700_000
+    publisher = BlockingConnection(f"amqp://127.0.0.1:{cluster.port(1)}",
+                                   allowed_mechs="ANONYMOUS", timeout=60)
+    with contextlib.closing(publisher):
+        sender = publisher.create_sender(f"/exchanges/amq.topic/{name}")
+        for body in (text, text.encode(), [text], "small"):
+            sender.send(Message(body=body, content_type="a/b", durable=True))
+    got = [client.receive() for _ in range(4)]
+    as_text = {"payload_format": 1, "content_type": "a/b"}
+    assert [one.properties for one in got] == [
+        as_text, {"content_type": "a/b"}, {"content_type": "message/vnd.rabbitmq.amqp"}, as_text]
+    assert got[0].payload == got[1].payload == text.encode() and got[3].payload == b"small"
+    assert got[2].payload.startswith(b"\0\x53\x77") and got[2].payload.endswith(text.encode())
+
+
 def test_a_local_shovel_keeps_the_properties_and_can_change_the_topic(peer, api, name, requests):
     client = peer()
     client.subscribe(f"{name}/moved")

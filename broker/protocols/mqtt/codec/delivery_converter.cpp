@@ -95,22 +95,27 @@ ConvertedDelivery DeliveryConverter::convert(const StoredMessage& message,
   if (const std::optional<MqttSlice> slice = read_mqtt_slice(message.native))
     return as_published(*slice, message, context.now_ms);
 
-  for (std::string* buffer : {&properties_, &payload_, &scratch_})
+  for (std::string* buffer : {&properties_, &value_properties_, &payload_, &scratch_})
     amqp10::clear_buffer(*buffer);
   amqp10::BasicView view = amqp10::read_basic_view(message.properties);
   const bool is_amqp10 = amqp10::is_amqp10_native(message.native);
-  std::optional<std::string_view> value;
-  if (is_amqp10 && view.type == amqp10::encoded_body_type) {
-    value = convert_body(message.body);
-    if (!value) view.content_type = encoded_sections_type;
-  }
+  const bool is_encoded = is_amqp10 && view.type == amqp10::encoded_body_type;
+  const auto value = is_encoded ? convert_body(message.body) : std::nullopt;
   ConvertedDelivery converted{.publish = {.qos = static_cast<Qos>(view.persistent ? 1 : 0),
                                           .payload = value.value_or(message.body)},
                               .is_payload_converted = value.has_value()};
+  if (is_encoded && message.body.empty()) converted.value_properties = "";
   if (context.version != Version::v5) return converted;
 
-  add_properties(view, is_amqp10 && view.reply_to ? key_in_address(*view.reply_to, context.exchange)
-                                                  : std::nullopt);
+  const std::optional<std::string> response_key =
+      is_amqp10 && view.reply_to ? key_in_address(*view.reply_to, context.exchange) : std::nullopt;
+  if (converted.value_properties) {
+    add_properties(view, response_key);
+    value_properties_.swap(properties_);
+    converted.value_properties = value_properties_;
+  }
+  if (is_encoded && !value) view.content_type = encoded_sections_type;
+  add_properties(view, response_key);
   converted.publish.properties = properties_;
   if (view.expiration) converted.publish.message_expiry_s = expiry_interval_of(*view.expiration);
   return converted;

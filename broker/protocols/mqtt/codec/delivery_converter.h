@@ -36,6 +36,8 @@ struct ConvertedDelivery {
   std::string_view publisher_id;  // the client id; empty for other protocols
   // The payload is the value of an AMQP 1.0 body, and must be copied. Otherwise it is the body.
   bool is_payload_converted = false;
+  // Set if an encoded AMQP 1.0 body follows in parts: the properties in case it is a binary value.
+  std::optional<std::string_view> value_properties;
 };
 
 class DeliveryConverter {
@@ -49,6 +51,7 @@ class DeliveryConverter {
   void add_properties(const amqp10::BasicView& view, std::optional<std::string_view> response_key);
 
   std::string properties_;
+  std::string value_properties_;
   std::string payload_;
   std::string scratch_;
 };

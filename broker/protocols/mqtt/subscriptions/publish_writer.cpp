@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <memory>
 #include <utility>
 
 #include "broker/base/utf8.h"
@@ -25,7 +26,8 @@ OutboundMessage PublishWriter::prepare(const queue::Content& content, std::strin
                           .has_exact_topic = !converted.publish.topic.empty(),
                           .is_own = converted.publisher_id == context_.client_id,
                           .has_parts = !parts.empty(),
-                          .is_payload_converted = parts.empty() && converted.is_payload_converted};
+                          .is_payload_converted = parts.empty() && converted.is_payload_converted,
+                          .value_properties = converted.value_properties};
   if (message.is_payload_converted) message.payload_bytes = message.publish.payload.size();
   for (const queue::BodyPart& part : parts)
     message.payload_bytes += part.size;
@@ -61,6 +63,10 @@ void PublishWriter::write(OutboundMessage& message) {
   }
   if (context_.topic_alias_maximum > 0) apply_alias(message);
   Output& output = context_.output;
+  if (message.has_parts && message.value_properties)
+    return output.begin_large_value(
+        std::make_unique<LargeValue>(context_.version, message.publish, *message.value_properties,
+                                     message.payload_bytes, context_.maximum_packet_size));
   encode_publish_head(output.packets(), context_.version, message.publish, message.payload_bytes);
   if (message.has_parts)
     output.begin_large_payload();

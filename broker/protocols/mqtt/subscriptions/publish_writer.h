@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -22,6 +23,7 @@ struct OutboundMessage {
   bool is_own = false;           // this client has published it
   bool has_parts = false;
   bool is_payload_converted = false;
+  std::optional<std::string_view> value_properties;  // as in ConvertedDelivery
 };
 
 class PublishWriter {

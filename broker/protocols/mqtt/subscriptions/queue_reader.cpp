@@ -150,6 +150,7 @@ void QueueReader::deliver(const service::OutgoingMessage& outgoing) {
 bool QueueReader::on_body(const Bytes& bytes, bool last) {
   if (!channel_.is_open()) return true;
   if (action_ == Action::move && mover_) mover_->add_body(bytes, last);
+  has_unwritten_ |= last;  // the footer behind an AMQP 1.0 value is not written
   if (last) settle_current();
   return !writes_current();
 }

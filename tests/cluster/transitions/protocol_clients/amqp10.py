@@ -31,18 +31,11 @@ VALUES = {"null": None, "boolean": True, "ubyte": ubyte(200), "ushort": proton.u
 NATIVE_VALUES = {"decimal": proton.decimal32(7), "char": proton.char("é"), "uuid": uuid.UUID(int=9)}
 
 
-def value_section(value: str | bytes) -> bytes:
-    """MQTT delivers a value encoded if it is stored in parts. A migration publishes over
-    AMQP 0-9-1, which cuts parts only between frames, so a large value must exceed a frame."""
-    is_large = len(value) > content.PART_BYTES
-    return section(VALUE, value * (FRAME_BYTES // len(value) + 1) if is_large else value)
-
-
 def random_body(label: str, random: Random) -> bytes:
     data, text = content.binary_body(label, random), content.text_body(label, random)
     return random.choice([
-        section(DATA, data), section(DATA, data) + section(DATA, b"more"), value_section(text),
-        value_section(data), section(VALUE, {"text": text, "number": uint(1)}),
+        section(DATA, data), section(DATA, data) + section(DATA, b"more"), section(VALUE, text),
+        section(VALUE, data), section(VALUE, {"text": text, "number": uint(1)}),
         section(SEQUENCE, [text, uint(1)]) + section(SEQUENCE, [None])])
 
 
