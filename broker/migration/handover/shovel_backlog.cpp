@@ -1,18 +1,12 @@
 #include "broker/migration/handover/shovel_backlog.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "broker/shovel/definition.h"
 
 namespace warren::migration {
 
 namespace {
-
-bool is_stalled_shovel(const json::value& status) {
-  return !is_connected_shovel(status) || text_at(status, "state") == "blocked" ||
-         text_at(status, "blocked_status") == "blocked" || !text_at(status, "reason").empty();
-}
 
 // No listing names a shovel's private queue, so this includes every queue that could be it.
 Outcome<std::set<std::string>> private_queues(const Api& source, const SourceShovel& one) {
@@ -31,31 +25,12 @@ Outcome<std::set<std::string>> private_queues(const Api& source, const SourceSho
   return names;
 }
 
-// Whether RabbitMQ lists the shovel's channels, and none has a message in transit.
-Outcome<bool> has_settled_channels(const Api& source, const SourceShovel& one) {
-  for (const std::string& name : one.connections) {
-    const auto channels =
-        get_if_present(source, fmt::format("connections/{}/channels", escaped(name)));
-    if (!channels) return std::unexpected(channels.error());
-    const auto is_settled = [](const json::value& channel) {
-      return count_at(channel, "messages_unacknowledged") == 0u &&
-             count_at(channel, "messages_unconfirmed") == 0u;
-    };
-    if (items_of(*channels).empty() || !std::ranges::all_of(items_of(*channels), is_settled))
-      return false;
-  }
-  return !one.connections.empty();
-}
-
 }  // namespace
 
-Outcome<bool> ShovelBacklog::is_forwarded(const HandoverContext& context, const SourceShovel& one,
-                                          const json::value& status) {
+Outcome<bool> ShovelBacklog::is_forwarded(const HandoverContext& context, const SourceShovel& one) {
   if (one.condition == StopCondition::empty_queue) return has_empty_queue(context.source.api, one);
   if (one.condition == StopCondition::none) return true;
-  if (one.condition == StopCondition::remote_queue && has_empty_remote_queue(context, one))
-    return true;
-  return is_idle(context, one, status);
+  return one.condition == StopCondition::remote_queue && has_empty_remote_queue(context, one);
 }
 
 // AMQP does not tell a queue's type. But reading does not empty a stream, and RabbitMQ, whose count
@@ -77,27 +52,10 @@ bool ShovelBacklog::has_empty_remote_queue(const HandoverContext& context,
   }
   next_probe_ = Clock::time_point::max();
   context.reporter.warn(
-      fmt::format("{} stops at the source only when it is idle, because this command cannot check "
+      fmt::format("{} keeps running at the source, because this command cannot check "
                   "whether it reads a stream: {}",
                   one.title, error));
   return false;
-}
-
-Outcome<bool> ShovelBacklog::is_idle(const HandoverContext& context, const SourceShovel& one,
-                                     const json::value& status) {
-  // 2 s, and the 5 s by which Warren's counters and RabbitMQ's channel statistics lag.
-  const auto quiet = 8 * context.poll_interval, lag = 20 * context.poll_interval;
-  const Clock::time_point now = Clock::now();
-  const bool is_waiting = is_stalled_shovel(status) || count_at(status, "pending") > 0u;
-  const auto count = is_waiting ? std::nullopt : count_at(status, "forwarded");
-  if (std::exchange(forwarded_, count) != count || !count) {
-    idle_since_ = now;
-    return false;
-  }
-  // Only Warren counts unconfirmed messages as pending.
-  if (!context.source.inventory.is_rabbitmq()) return now - idle_since_ >= quiet + lag;
-  if (now - idle_since_ < quiet || now - created_ < quiet + lag) return false;
-  return has_settled_channels(context.source.api, one);
 }
 
 Outcome<bool> ShovelBacklog::has_empty_queue(const Api& source, const SourceShovel& one) {

@@ -3,8 +3,6 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
-#include <optional>
 #include <set>
 #include <string>
 
@@ -15,20 +13,16 @@ namespace warren::migration {
 
 class ShovelBacklog {
  public:
-  // Looks once. `status` is the shovel's current one at the source.
-  Outcome<bool> is_forwarded(const HandoverContext& context, const SourceShovel& one,
-                             const json::value& status);
+  // Looks once.
+  Outcome<bool> is_forwarded(const HandoverContext& context, const SourceShovel& one);
 
  private:
   using Clock = std::chrono::steady_clock;
 
   bool has_empty_remote_queue(const HandoverContext& context, const SourceShovel& one);
-  Outcome<bool> is_idle(const HandoverContext& context, const SourceShovel& one,
-                        const json::value& status);
   Outcome<bool> has_empty_queue(const Api& source, const SourceShovel& one);
 
-  std::optional<std::uint64_t> forwarded_;
-  Clock::time_point created_ = Clock::now(), idle_since_, next_probe_;
+  Clock::time_point next_probe_;
   std::set<std::string> emptied_;  // the queues that were empty at some look
 };
 

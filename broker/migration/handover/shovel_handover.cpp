@@ -30,9 +30,6 @@ const char* stop_moment(const SourceShovel& one) {
   if (one.condition == StopCondition::remote_queue)
     return "when its successor runs and it has no backlog. To see that, this command logs in with "
            "its src-uri";
-  if (one.condition == StopCondition::idle)
-    return "when its successor runs and it is idle, because its backlog cannot be listed. Until "
-           "then, messages may arrive twice";
   return "when its successor runs and its queue is empty. Until then, messages may arrive twice";
 }
 
@@ -64,6 +61,13 @@ Outcome<> ShovelHandover::add_to_plan(HandoverPlan& plan) const {
       plan.obstacles.push_back(fmt::format("The {} stays at the source: {}{}.", one.title,
                                            one.obstacle,
                                            misses_messages(one) ? follower_consequence : ""));
+      continue;
+    }
+    if (one.condition == StopCondition::manual) {
+      plan.obstacles.push_back(fmt::format(
+          "The {} will run at both ends, because its backlog cannot be listed. Delete it at the "
+          "source when it has caught up. Until then, messages may arrive twice.",
+          one.title));
       continue;
     }
     plan.source_changes.push_back(fmt::format(
@@ -136,10 +140,12 @@ Outcome<bool> ShovelHandover::finish(std::set<std::string> busy_vhosts) {
         (is_paused_parameter(one.row) && loaded_.contains(one.title)) ||
         !left_.insert(one.title).second)
       continue;
-    context_.reporter.report_omission((started_.erase(one.title) > 0
-                                           ? backlog_warning(one) + ", or"
-                                           : one.title + " is new, and has not moved:") +
-                                      " run the command again");
+    context_.reporter.report_omission(
+        (started_.erase(one.title) > 0
+             ? backlog_warning(one) +
+                   (one.condition == StopCondition::manual ? ", and then" : ", or")
+             : one.title + " is new, and has not moved:") +
+        " run the command again");
   }
   return !stopped_.empty();
 }
@@ -233,8 +239,6 @@ ShovelHandover::Shovels ShovelHandover::started_among(const Shovels& all, bool f
 Outcome<ShovelHandover::Shovels> ShovelHandover::with_backlog(const Shovels& shovels) {
   const Outcome<StartProblems> problems = find_problems(shovels);
   if (!problems) return std::unexpected(problems.error());
-  const Outcome<json::value> statuses = get_if_present(context_.source.api, "shovels");
-  if (!statuses) return std::unexpected(statuses.error());
   Shovels waiting;
   for (const SourceShovel& one : shovels) {
     ShovelBacklog& backlog = started_.at(one.title);
@@ -244,7 +248,7 @@ Outcome<ShovelHandover::Shovels> ShovelHandover::with_backlog(const Shovels& sho
       context_.reporter.warn(fmt::format("{} has failed at the destination: {}", one.title,
                                          problems->at(one.title).reason));
     } else {
-      is_done = backlog.is_forwarded(context_, one, shovel_status(*statuses, one.row));
+      is_done = backlog.is_forwarded(context_, one);
     }
     if (!is_done) return std::unexpected(is_done.error());
     if (!*is_done) waiting.push_back(one);
@@ -261,6 +265,7 @@ Outcome<> ShovelHandover::stop_originals(Shovels shovels, int max_polls) {
       if (std::ranges::count(*waiting, one.title, &SourceShovel::title) == 0)
         if (auto stopped = stop_original(one); !stopped) return stopped;
     shovels = *std::move(waiting);
+    std::erase_if(shovels, [](const auto& one) { return one.condition == StopCondition::manual; });
   }
   return {};
 }

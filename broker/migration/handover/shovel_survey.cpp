@@ -37,23 +37,6 @@ Outcome<json::value> consumed_queue(const Api& source, const SourceShovel& one) 
                                             escaped(one.from.vhost), escaped(one.queue)));
 }
 
-std::set<std::string> connections_of(const ShovelListings& listings, const SourceShovel& one) {
-  std::set<std::string> names;
-  for (const ListedConnection& connection : listings.connections)
-    for (const UriTarget* end : {&one.from, &one.to})
-      if (end->is_at_source && connection.vhost == end->vhost &&
-          connection.label == std::string(shovel_label_prefix) + one.name)
-        names.insert(connection.name);
-  return names;
-}
-
-// RabbitMQ's `forwarded` count also stands still while a shovel waits for confirms. Only the
-// statistics of its channels show that.
-bool hides_backlog(const HandoverContext& context, const SourceShovel& one) {
-  return one.condition == StopCondition::idle && context.source.inventory.is_rabbitmq() &&
-         one.connections.empty();
-}
-
 bool has_source_exchange(const json::value& value) {
   const std::string address = text_at(value, "src-address");
   return member(value, "src-exchange").is_string() || address.starts_with("/exchange") ||
@@ -71,11 +54,12 @@ Outcome<> choose_stop_condition(const Api& source, SourceShovel& one) {
       text_at(member(value, "src-queue-args"), "x-queue-type") == "stream" ||
       !member(member(value, "src-consumer-args"), "x-stream-offset").is_null();
   one.follows_publishers = one.from.moves && (reads_exchange || flag_at(*queue, "auto_delete"));
-  if (reads_stream || text_at(value, "ack-mode") == "no-ack")
-    one.condition = StopCondition::idle;
+  const std::string ack_mode = text_at(value, "ack-mode");
+  if (reads_stream || ack_mode == "no-ack" || ack_mode == "on-publish")
+    one.condition = StopCondition::manual;
   else if (reads_exchange || one.follows_publishers)
-    one.condition =
-        one.from.is_at_source && address.empty() ? StopCondition::empty_queue : StopCondition::idle;
+    one.condition = one.from.is_at_source && address.empty() ? StopCondition::empty_queue
+                                                             : StopCondition::manual;
   else if (!one.from.is_at_source)
     one.condition = StopCondition::remote_queue;
   return {};
@@ -128,10 +112,6 @@ std::string shovel_obstacle(const HandoverContext& context, const ShovelListings
            "see whether it has a backlog. Start it at the destination (in Warren, with warrenctl "
            "resume_shovel), and delete it at the source when the other broker lists that queue as "
            "empty";
-  if (hides_backlog(context, one) ||
-      (one.condition == StopCondition::idle && !count_at(status, "forwarded")))
-    return "the source does not report whether it has a backlog, which would be lost with it. "
-           "Start it at the destination, and delete it at the source when it has caught up";
   return "";
 }
 
@@ -141,15 +121,12 @@ Outcome<> examine_shovel(const HandoverContext& context, const ShovelListings& l
   if (one.from.moves) one.successor.at("value").at("src-uri") = one.from.successor;
   if (one.to.moves) one.successor.at("value").at("dest-uri") = one.to.successor;
   one.queue = consumed_queue_name(member(one.row, "value"));
-  one.connections = connections_of(listings, one);
   if (auto chosen = choose_stop_condition(context.source.api, one); !chosen) return chosen;
   one.obstacle = shovel_obstacle(context, listings, one);
   const json::value status = shovel_status(listings.statuses, one.row);
   one.is_running = listings.statuses.is_null() || is_connected_shovel(status);
   one.is_starting =
       !listings.statuses.is_null() && (status.is_null() || text_at(status, "state") == "starting");
-  // RabbitMQ shows the label of a new connection up to 5 s late.
-  one.is_starting |= hides_backlog(context, one) && (one.from.is_at_source || one.to.is_at_source);
   const auto there = get_if_present(context.destination.api, parameter_path(one.row));
   if (!there || there->is_null() || is_paused_parameter(*there)) return without_value(there);
   one.has_successor = has_same_settings(*there, one.successor);

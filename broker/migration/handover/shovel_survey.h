@@ -4,7 +4,6 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -16,17 +15,16 @@ namespace warren::migration {
 // The evidence that a shovel can stop without a loss once its successor runs.
 enum class StopCondition : std::uint8_t {
   none,          // both consume the same queue
-  remote_queue,  // another broker shows that its queue is empty, or else as for `idle`
+  remote_queue,  // another broker shows that its queue is empty
   empty_queue,   // the source lists the queue that would be deleted with the shovel
-  idle           // its backlog cannot be listed, so its counter must stand still
+  manual         // no broker lists its backlog, so only the operator stops it
 };
 
 struct SourceShovel {
   std::string title, name;
   json::value row, successor;  // null for a static shovel, and for one of another vhost
   UriTarget from, to;
-  std::string queue;                  // the name of the one that it consumes, if any
-  std::set<std::string> connections;  // the names of those that it has to the source
+  std::string queue;  // the name of the one that it consumes, if any
   StopCondition condition = StopCondition::none;
   // It gets only what is published to its own broker, so each broker with publishers needs it.
   bool follows_publishers = false;

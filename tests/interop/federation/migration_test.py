@@ -216,16 +216,19 @@ def test_shovels_of_each_shape_move_there_and_back(
     old.publish("", "waiting", *numbers(0, 3))
     before = state()
     with Mover(place(old), place(new), "--dry-run") as mover:
-        mover.succeeds()
+        assert mover.end() == 65, mover.output
     assert state() == before
     for name in ("far", *shapes):
-        assert f"'{name}' in vhost '{old.vhost}' is deleted" in mover.output
+        fate = "will run at both ends" if name == "records" else "is deleted"
+        assert f"'{name}' in vhost '{old.vhost}' {fate}" in mover.output
     for words in ("max-connections of 0", "clear_vhost_limits", "gets the cluster name"):
         assert words in mover.output
     assert "about 0 messages" not in mover.output and old.depth("waiting") == 3
 
-    with Mover(place(old), place(new), "--grace", "0") as mover:
+    with Mover(place(old), place(new), "--grace", "0", "--allow-degraded") as mover:
         mover.says("Point the clients")
+        wait_for_shovels(old, "audit", "copies", "records")
+        old.api.do("DELETE", old.path("parameters/shovel", "records"))
         wait_for_shovels(old, "audit", "copies")
         assert old.bindings("amq.topic") == private_queues
         old.publish("amq.topic", "key", *numbers(0, 5))
@@ -244,9 +247,9 @@ def test_shovels_of_each_shape_move_there_and_back(
         expect_exactly(site, queue, numbers(0, 10))
 
     new.close()
-    with Mover(place(new), place(old), "--grace", "0") as mover:
-        mover.succeeds()
-    wait_for_shovels(new)
+    with Mover(place(new), place(old), "--grace", "0", "--allow-degraded") as mover:
+        assert mover.end() == 65 and "runs at both ends" in mover.output, mover.output
+    wait_for_shovels(new, "records")
     wait_for_shovels(old, "late", *shapes)
     old.publish("amq.topic", "key", b"back")
     expect_exactly(old, "copies", [b"back"])
@@ -273,8 +276,8 @@ def test_a_shovel_is_not_deleted_while_it_has_a_backlog(
     for name in shovels:
         expect_exactly(remote, name, numbers(0, 5))
 
-    # RabbitMQ shows nothing about the backlog of a shovel between two other brokers.
-    for name in ("far", "far-log"):
+    # No broker lists the backlog of these.
+    for name in ("far", "far-log", "near-log"):
         old.api.do("DELETE", old.path("parameters/shovel", name))
     with Mover(place(old), place(new), "--grace", "0") as mover:
         mover.succeeds()
@@ -295,6 +298,20 @@ def test_a_shovel_stays_if_its_private_queue_is_on_another_broker(
             assert mover.end() == 65 and "resume_shovel" in mover.output, mover.output
     expect_exactly(old, "events", numbers(0, 5))
     assert new.api.get(new.path("parameters/shovel", "events"))["value"]["paused"]
+
+
+def test_a_shovel_that_only_looks_idle_is_not_deleted(
+        remote: Site, relay: Relay, rabbit_site: Site, new_port: int) -> None:
+    old, new = rabbit_site, Site(new_port, rabbit_site.vhost)
+    remote.channel.queue_declare("outbox", durable=True)
+    set_shovel(old, "events", src_uri=relay.uri, src_queue="outbox", ack_mode="no-ack")
+    wait_until(lambda: remote.consumers("outbox") == 1, what="the shovel's consumer")
+    wait_for_shovels(old, "events")
+    with relay.stalled():
+        remote.publish("", "outbox", *numbers(0, 5))
+        with Mover(place(old), place(new), "--no-wait") as mover:
+            assert mover.end() == 65 and "runs at both ends" in mover.output, mover.output
+    expect_exactly(old, "events", numbers(0, 5))
 
 
 def test_what_feeds_a_shovel_stays_at_the_source_with_it(

@@ -23,17 +23,6 @@ class MovedShovel : public testing::Test {
     }
   };
 
-  MovedShovel() {
-    old.listings["/api/connections"] = parsed(
-        R"([{"name": "<1>", "vhost": "v", "client_properties": {"connection_name": "Shovel s"}}])");
-    set_unconfirmed(0);
-  }
-
-  void set_unconfirmed(int count) {
-    old.listings["/api/connections/%3C1%3E/channels"] = json::array(
-        1, json::object{{"messages_unacknowledged", 0}, {"messages_unconfirmed", count}});
-  }
-
   Api api_of(FakeBroker& broker) {
     return {"api", {}, [&](const Account&, const Api::Request& request) -> Outcome<Api::Response> {
               if (request.method != "GET") {
@@ -101,7 +90,7 @@ class MovedShovel : public testing::Test {
 };
 
 TEST_F(MovedShovel, IsFinishedAfterAKillWithoutRestartingItsSuccessor) {
-  define(R"({"ack-mode": "no-ack"})");
+  define("{}");
   changes_until_kill = 1;
   EXPECT_FALSE(migrate());
   changes_until_kill = 1;
@@ -148,10 +137,6 @@ TEST_F(MovedShovel, StaysIfTheDestinationCannotRunIt) {
 }
 
 TEST_F(MovedShovel, StaysIfItsStateAtTheSourceIsUnsuitable) {
-  expect_obstacle(R"({"ack-mode": "no-ack", "dest-uri": "amqp://far/w"})",
-                  "whether it has a backlog");
-  old.status.erase("forwarded");
-  expect_obstacle(R"({"ack-mode": "no-ack"})", "whether it has a backlog");
   old.status["state"] = "terminated";
   expect_obstacle("{}", "not running");
   old.status["vhost"] = "w";
@@ -169,37 +154,27 @@ TEST_F(MovedShovel, DoesNotReplaceAnotherOfItsName) {
   EXPECT_TRUE(old.runs() && next.stores == 0 && omissions.contains("another shovel"));
 }
 
-TEST_F(MovedShovel, RunsAtBothEndsWhileItIsBlocked) {
-  define(R"({"ack-mode": "no-ack"})");
-  old.status["blocked_status"] = "blocked";
-  ASSERT_TRUE(migrate());
-  EXPECT_TRUE(old.runs() && next.runs() && omissions.contains("both ends"));
+TEST_F(MovedShovel, RunsAtBothEndsIfItsBacklogCannotBeListed) {
+  for (const char* keys : {R"({"ack-mode": "no-ack"})", R"({"ack-mode": "on-publish"})",
+                           R"({"src-consumer-args": {"x-stream-offset": "next"}})"}) {
+    define(keys);
+    HandoverPlan plan;
+    ASSERT_TRUE(ShovelHandover(context).add_to_plan(plan));
+    EXPECT_TRUE(plan.obstacles.size() == 1 && plan.source_changes.empty()) << keys;
+    ASSERT_TRUE(migrate());
+    EXPECT_TRUE(old.runs() && next.runs() && omissions.contains("both ends")) << keys;
+  }
 }
 
-TEST_F(MovedShovel, RunsAtBothEndsWhileItWaitsForConfirms) {
-  define(R"({"ack-mode": "no-ack"})");
-  set_unconfirmed(1);
-  ASSERT_TRUE(migrate());
-  EXPECT_TRUE(old.runs() && next.runs() && omissions.contains("both ends"));
-}
-
-TEST_F(MovedShovel, NeedNotBeIdleIfItsRemoteQueueIsEmpty) {
-  define("{}");
-  set_unconfirmed(1);
-  ASSERT_TRUE(migrate());
-  EXPECT_TRUE(!old.runs() && omissions.empty());
-}
-
-TEST_F(MovedShovel, MustBeIdleIfItsRemoteQueueMayBeAStream) {
+TEST_F(MovedShovel, RunsAtBothEndsWhileItsRemoteQueueMayBeAStream) {
   using Answer = Outcome<ProbedQueue>;
   for (const Answer& answer : {Answer(ProbedQueue{.ready_messages = 5, .consumers = 2}),
                                Answer(ProbedQueue{}), Answer(fault("unreachable"))}) {
     remote_queue = answer;
     define("{}");
-    set_unconfirmed(1);
     ASSERT_TRUE(migrate());
     EXPECT_TRUE(old.runs() && next.runs() && omissions.contains("both ends"));
-    set_unconfirmed(0);
+    remote_queue = ProbedQueue{.consumers = 2};
     ASSERT_TRUE(migrate());
     EXPECT_TRUE(!old.runs() && omissions.empty());
   }
