@@ -28,8 +28,11 @@ class Rescue {
   virtual void examine(Message& message, bool has_source_failed) = 0;
   // Returns false if the message may be requeued.
   virtual bool save(const Message& message) = 0;
-  // Returns once the saved messages are durable. They are then acknowledged to the source.
-  virtual void sync() = 0;
+  // Returns whether the saved messages are durable. It is repeated until they are, and they are
+  // then acknowledged to the source.
+  virtual bool sync() = 0;
+  // It has no memory for further messages until sync() succeeds.
+  virtual bool is_full() const = 0;
 };
 
 // Which messages of one queue to transfer, and how.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
-#include <thread>
 #include <utility>
 
 #include "broker/amqp_codec/table.h"
@@ -13,7 +12,7 @@ namespace warren::migration {
 
 namespace {
 
-constexpr std::size_t saved_file_bytes = 16u << 20;
+constexpr std::size_t saved_file_bytes = 16u << 20, max_unsynced_bytes = 128u << 20;
 // Below the 30 s after which RabbitMQ closes a connection that is not read.
 constexpr std::chrono::seconds longest_stall{20};
 
@@ -113,25 +112,34 @@ bool DeliveryGuard::save(const Message& message) {
   if (!message.original) return false;
   const Message& copy = unsynced_.emplace_back(saved_form(*message.original));
   unsynced_bytes_ += copy.body.size() + copy.properties.size() + copy.native.size();
-  if (unsynced_bytes_ >= saved_file_bytes) sync();
+  if (unsynced_bytes_ >= saved_file_bytes && !has_sync_failed_) sync();
   return true;
 }
 
-void DeliveryGuard::sync() {
-  if (unsynced_.empty()) return;
+bool DeliveryGuard::is_full() const {
+  return unsynced_bytes_ >= max_unsynced_bytes;
+}
+
+bool DeliveryGuard::sync() {
+  if (unsynced_.empty()) return true;
   const Queue& queue = task_.queue;
-  for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
-    const Outcome<> written = state_.saved.append({queue.vhost, queue.name}, unsynced_);
-    if (written) break;
+  const Outcome<> written = state_.saved.append({queue.vhost, queue.name}, unsynced_);
+  const bool is_repeated = std::exchange(has_sync_failed_, !written);
+  if (!written) {
+    // The rounds go on without this worker.
+    if (!worker_.is_waiting) pool_.park(worker_, queue);
+    if (is_repeated) return false;
     state_.options.warn(fmt::format(
-        "{} messages of {} cannot be saved: {}. Fix that now. The command keeps trying, and they "
+        "messages of {} cannot be saved: {}. Fix that now. The command keeps trying, and they "
         "may be lost if you end it",
-        unsynced_.size(), name_of(queue), written.error()));
+        name_of(queue), written.error()));
+    return false;
   }
   row_.saved += unsynced_.size();
   row_.on_taken_from_source(unsynced_.size());
   unsynced_.clear();
   unsynced_bytes_ = 0;
+  return true;
 }
 
 }  // namespace warren::migration

@@ -7,7 +7,7 @@
 #include <functional>
 #include <vector>
 
-#include "broker/migration/transfer/transfer_state.h"
+#include "broker/migration/transfer/worker_pool.h"
 
 namespace warren::migration {
 
@@ -16,9 +16,9 @@ std::uint64_t requeues_left(const Message& message, const Queue& queue);
 
 class DeliveryGuard final : private shovel::Rescue {
  public:
-  // Both arguments must outlive this.
-  DeliveryGuard(TransferState& state, const Task& task)
-      : state_(state), task_(task), row_(state.row_of(task.queue)) {}
+  // All arguments must outlive this.
+  DeliveryGuard(TransferState& state, WorkerPool& pool, Worker& worker, const Task& task)
+      : state_(state), pool_(pool), worker_(worker), task_(task), row_(state.row_of(task.queue)) {}
 
   // Like TransferEngine::transfer().
   asio::awaitable<Outcome<TransferResult>> transfer(TransferEngine& engine,
@@ -31,13 +31,16 @@ class DeliveryGuard final : private shovel::Rescue {
  private:
   void examine(Message& message, bool has_source_failed) override;
   bool save(const Message& message) override;
-  void sync() override;
+  bool sync() override;
+  bool is_full() const override;
   bool take(Message& message);
   bool may_hold(shovel::TransferEnd& source) const;
   void end_if_stalled(TransferEngine& engine, shovel::TransferEnd& source);
   bool is_last_copy(const Message& message) const;
 
   TransferState& state_;
+  WorkerPool& pool_;
+  Worker& worker_;
   const Task& task_;
   LedgerRow& row_;
   std::function<bool(Message&)> takes_;          // the request's own
@@ -47,6 +50,7 @@ class DeliveryGuard final : private shovel::Rescue {
   shovel::Clock::time_point progress_at_;
   std::vector<Message> unsynced_;
   std::size_t unsynced_bytes_ = 0;
+  bool has_sync_failed_ = false;
 };
 
 }  // namespace warren::migration

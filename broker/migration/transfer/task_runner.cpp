@@ -144,7 +144,7 @@ asio::awaitable<Outcome<TransferResult>> TaskRunner::transfer(Worker& worker, co
   if (StreamCopy* stream = queue.stream ? state_.options.copy_of(queue) : nullptr)
     co_return co_await streams_.copy_with_offsets(worker, task, *stream);
   if (queue.stream) co_return co_await streams_.copy(worker.engine, task, std::move(request));
-  DeliveryGuard guard(state_, task);
+  DeliveryGuard guard(state_, pool_, worker, task);
   co_return co_await guard.transfer(worker.engine, std::move(request));
 }
 
@@ -178,7 +178,7 @@ asio::awaitable<Outcome<TransferResult>> TaskRunner::read_twice(Worker& worker, 
   ReadPlanner planner({request.window, task.is_probe() ? Protocol::amqp091 : first, queue.quorum,
                        queue.delivery_limit, queue.max_priority,
                        state_.options.has_acquired_count});
-  DeliveryGuard guard(state_, task);
+  DeliveryGuard guard(state_, pool_, worker, task);
   const DoubleRead job{worker.connections, planner, guard, queue.quorum, task.is_probe()};
   const Outcome<TransferResult> result = co_await transfer_in_both_views(job, std::move(request));
   if (!task.is_probe()) first = planner.preview_protocol();
@@ -216,7 +216,7 @@ asio::awaitable<Outcome<TransferResult>> TaskRunner::read_session(Worker& worker
     co_return fault("it cannot be read over MQTT, {}. {}", opened.error(), remedy);
   request.source = &source;
   request.limit.reset();
-  DeliveryGuard guard(state_, task);
+  DeliveryGuard guard(state_, pool_, worker, task);
   const Outcome<TransferResult> result = co_await guard.transfer(engine, std::move(request));
   source.discard_deliveries();
   const Outcome<> noted = state_.options.on_session_read(task.queue.vhost, session.client_id);

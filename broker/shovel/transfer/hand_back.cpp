@@ -11,6 +11,14 @@ namespace warren::shovel {
 namespace {
 
 constexpr std::chrono::milliseconds hand_back_poll_interval{100};
+constexpr std::chrono::seconds sync_retry_interval{1};
+
+// The connections stay alive meanwhile, so the source does not requeue the messages.
+asio::awaitable<void> await_sync(UnfinishedTransfer transfer) {
+  while (!transfer.request.rescue->sync())
+    for (const auto retry_at = Clock::now() + sync_retry_interval; Clock::now() < retry_at;)
+      co_await transfer.event.wait(retry_at);
+}
 
 asio::awaitable<void> read_remaining(UnfinishedTransfer transfer,
                                      std::function<void(const Message&)> offer) {
@@ -22,6 +30,10 @@ asio::awaitable<void> read_remaining(UnfinishedTransfer transfer,
         transfer.request.rescue->examine(inbox.messages.front(), !inbox.error.empty());
       offer(inbox.messages.front());
       source.on_left();
+      deadline = Clock::now() + TransferEnd::reply_timeout;
+    }
+    if (transfer.request.rescue->is_full()) {
+      co_await await_sync(transfer);
       deadline = Clock::now() + TransferEnd::reply_timeout;
     }
     if (source.end().resume() || !inbox.messages.empty()) continue;
@@ -46,7 +58,7 @@ asio::awaitable<void> hand_back(UnfinishedTransfer transfer) {
   transfer.source.end_credit();
   window.refuse_unconfirmed();
   window.give_up_refused(offer);
-  rescue.sync();
+  if (!rescue.sync() && !transfer.request.limit) co_await await_sync(transfer);
   TransferEnd& source = transfer.source.end();
   const std::size_t saved = settled.size();
   window.for_each_accepted([&](std::uint64_t tag) { settled.push_back(tag); });
@@ -57,7 +69,7 @@ asio::awaitable<void> hand_back(UnfinishedTransfer transfer) {
     source.cancel();
   }
   co_await read_remaining(transfer, offer);
-  rescue.sync();
+  co_await await_sync(transfer);
   if (source.inbox().error.empty()) source.acknowledge_all(settled);
 }
 
