@@ -29,10 +29,11 @@ std::string migration_routing_key(std::string_view queue);
 
 struct MqttSession;
 
-// The limits at which a queue of the destination refuses messages.
+// The limits at which a queue of the destination refuses or drops messages.
 struct Capacity {
   std::uint64_t messages = UINT64_MAX, bytes = UINT64_MAX;
   bool dead_letters_refused = false;
+  bool drops_head = false;
 };
 
 // A source queue, with the effects of its arguments and policies.

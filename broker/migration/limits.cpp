@@ -144,15 +144,16 @@ bool Limits::is_filling(const json::value& queue) const {
 
 std::optional<Capacity> Limits::capacity_of(const json::value& destination) const {
   const json::value& policy = policy_of(destination);
-  if (is_filling(destination) || !has_length(destination) ||
-      !rejects(destination, policy, destination_))
-    return std::nullopt;
+  // A queue that drops its head does so as soon as the filling ends.
+  const bool drops_head = !rejects(destination, policy, destination_);
+  if (!has_length(destination) || (is_filling(destination) && !drops_head)) return std::nullopt;
   const bool has_exchange =
       !member(member(destination, "arguments"), "x-dead-letter-exchange").is_null() ||
       !member(policy, "dead-letter-exchange").is_null();
   return Capacity{
       limit_of(destination, "max-length", true), limit_of(destination, "max-length-bytes", true),
-      has_exchange && overflow_of(destination, policy, destination_) == "reject-publish-dlx"};
+      has_exchange && overflow_of(destination, policy, destination_) == "reject-publish-dlx",
+      drops_head};
 }
 
 bool Limits::may_shorten(const json::value& destination, const json::value& source,

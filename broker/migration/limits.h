@@ -31,7 +31,7 @@ class Limits {
   // Compares two rows of /api/queues. Returns the property or limit in which the destination is
   // stricter, or an empty string.
   std::string_view stricter_by(const json::value& destination, const json::value& source) const;
-  // Empty unless the queue refuses messages when it is full.
+  // Empty if the queue takes any number of messages, and keeps them.
   std::optional<Capacity> capacity_of(const json::value& destination) const;
   // Whether a stream may keep fewer records at the destination. RabbitMQ applies a retention only
   // to whole segments, so it keeps more than Warren does with the same settings.

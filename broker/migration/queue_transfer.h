@@ -55,7 +55,7 @@ class QueueTransfer {
     Uri from, to;  // their vhosts are ignored
     std::uint16_t window = 0;
     std::uint64_t max_message_bytes = UINT64_MAX;  // at the destination
-    bool whole_ttl = false;
+    bool whole_ttl = false, allows_degraded = false;
     bool from_rabbitmq = false, from_rabbitmq_4 = false, to_rabbitmq_4 = false;
     bool has_acquired_count = false;  // the source sets x-acquired-count
     Reading reading = Reading::all_protocols;

@@ -38,6 +38,7 @@ QueueTransfer::Options Components::transfer_options() {
       .window = plan.window,
       .max_message_bytes = preflight.max_message_bytes,
       .whole_ttl = plan.whole_ttl,
+      .allows_degraded = plan.allows_degraded,
       .from_rabbitmq = from_rabbitmq,
       .from_rabbitmq_4 = source.is_rabbitmq_4(),
       .to_rabbitmq_4 = destination.is_rabbitmq_4(),

@@ -25,8 +25,8 @@ class DestinationRoom {
   void on_refusal() { answers_.clear(); }
 
   // About how many more messages fit into a queue that has `ready` ones at the destination.
-  // REQUIRES: the queue has a capacity.
-  std::uint64_t free_places(const Queue& queue, std::uint64_t ready) const;
+  // `wanted` ones wait at the source. REQUIRES: the queue has a capacity.
+  std::uint64_t free_places(const Queue& queue, std::uint64_t ready, std::uint64_t wanted) const;
 
  private:
   struct Answer {

@@ -72,6 +72,7 @@ asio::awaitable<Outcome<>> TaskRunner::run_task(Worker& worker, const Task& task
 // Returns how many messages to take. It waits for the end of an alarm, but not for a full queue.
 asio::awaitable<std::uint64_t> TaskRunner::await_room(Worker& worker, const Task& task) {
   const Queue& queue = task.queue;
+  state_.of(queue).stays_full = false;
   if (queue.stream || task.is_probe()) co_return UINT64_MAX;
   while (!state_.stopped && state_.room.has_alarm()) {
     state_.options.warn(
@@ -90,14 +91,29 @@ asio::awaitable<std::uint64_t> TaskRunner::await_room(Worker& worker, const Task
   if (!queue.capacity) co_return UINT64_MAX;
   const auto there = co_await inspect_queue(worker.engine.destination(), queue.name);
   if (!there) co_return UINT64_MAX;
-  const std::uint64_t places = state_.room.free_places(queue, there->messages);
+  const std::uint64_t places = state_.room.free_places(queue, there->messages, task.messages);
+  const bool drops_head = queue.capacity->drops_head;
+  if (drops_head && places < task.messages && there->consumers == 0)
+    co_return room_without_consumers(queue, places);
   if (places == 0)
     state_.options.warn(fmt::format(
         "{} is full at the destination. Its messages wait at the source until there is room",
         name_of(queue)));
   // Consumers make room faster than rounds could measure it.
-  co_return places > 0 && there->consumers > 0 && !dead_letters_refused(queue) ? UINT64_MAX
-                                                                               : places;
+  const bool only_refuses = !drops_head && !dead_letters_refused(queue);
+  co_return places > 0 && there->consumers > 0 && only_refuses ? UINT64_MAX : places;
+}
+
+// A drop-head queue may be meant to stay full, so the migration does not wait for it.
+std::uint64_t TaskRunner::room_without_consumers(const Queue& queue, std::uint64_t places) {
+  const bool may_drop = state_.options.allows_degraded;
+  state_.of(queue).stays_full = !may_drop;
+  state_.options.warn(
+      fmt::format("{} is full at the destination, and has no consumer there. {}", name_of(queue),
+                  may_drop ? "It drops its first messages for those of the source"
+                           : "Further messages stay at the source, because it would drop others "
+                             "for them. --allow-degraded accepts that loss"));
+  return may_drop ? UINT64_MAX : places;
 }
 
 asio::awaitable<Outcome<>> TaskRunner::handle_error(Worker& worker, const Task& task,
@@ -315,7 +331,7 @@ void TaskRunner::record_progress(const Task& task, std::uint64_t moved) {
   int& empty_reads = state_.of(task.queue).empty_reads;
   empty_reads = moved == 0 ? empty_reads + 1 : 0;
   state_.result.found += task.messages;
-  state_.result.left += moved > 0 || (task.messages > 0 &&
+  state_.result.left += moved > 0 || (task.messages > 0 && !state_.of(task.queue).stays_full &&
                                       (!task.queue.stream || empty_reads < max_empty_stream_reads));
 }
 

@@ -18,6 +18,7 @@ class TaskRunner {
 
  private:
   asio::awaitable<std::uint64_t> await_room(Worker& worker, const Task& task);
+  std::uint64_t room_without_consumers(const Queue& queue, std::uint64_t places);
   asio::awaitable<Outcome<>> handle_error(Worker& worker, const Task& task, std::string error);
   asio::awaitable<Outcome<TransferResult>> send_saved(Worker& worker, const Queue& queue,
                                                       TransferRequest request);

@@ -45,6 +45,7 @@ struct QueueState {
   bool is_unreadable = false;    // for streams
   bool is_full = false;          // a parked worker waits for room in it
   bool lost_while_full = false;  // that worker lost a connection
+  bool stays_full = false;  // it is a full drop-head queue without consumers at the destination
 };
 
 // For messages: "queue 'q' in vhost '/'".
