@@ -126,6 +126,7 @@ Queue Queue::of(const json::value& row) {
   queue.is_down = !queue.quorum && !queue.stream && text_at(row, "state") == "down";
   queue.max_priority = static_cast<std::uint8_t>(count_at(own, "x-max-priority").value_or(0));
   queue.expires_ms = count_at(own, "x-expires");
+  queue.policy_expires_ms = count_at(policy, "expires");
   if (queue.name.starts_with(will_queue_prefix) && has(own, "x-dead-letter-routing-key")) {
     queue.will_key = text_at(own, "x-dead-letter-routing-key");
     // The will must be dead-lettered before its queue expires.

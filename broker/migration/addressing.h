@@ -53,7 +53,8 @@ struct Queue {
   std::optional<std::uint64_t> listed_messages;
   std::optional<std::uint64_t> delivery_limit;  // a quorum queue has the default of RabbitMQ 4
   std::uint8_t max_priority = 0;
-  std::optional<std::uint64_t> expires_ms;     // its argument
+  std::optional<std::uint64_t> expires_ms;  // its argument
+  std::optional<std::uint64_t> policy_expires_ms;
   std::optional<std::string> will_key;         // the routing key, if it holds a delayed MQTT will
   std::shared_ptr<const MqttSession> session;  // at a RabbitMQ
 

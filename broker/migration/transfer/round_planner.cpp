@@ -1,15 +1,20 @@
 #include "broker/migration/transfer/round_planner.h"
 
 #include <algorithm>
+#include <chrono>
 #include <map>
+#include <memory>
 
 #include "broker/migration/mqtt/mqtt_sessions.h"
+#include "broker/shovel/amqp10/link.h"
 
 namespace warren::migration {
 
 asio::awaitable<Outcome<>> RoundPlanner::plan(Worker& worker, const std::vector<Queue>& queues,
                                               const Routes& routes, Verify verify) {
   for (const Queue& queue : queues) {
+    if (queue.expires && !routes.direct_enqueue && !state_.stopped && !state_.of(queue).failed)
+      co_await renew_expiry(worker, queue);
     const QueueState state = state_.of(queue);
     LedgerRow& row = state_.row_of(queue);
     state_.result.left += state.is_full;
@@ -26,9 +31,6 @@ asio::awaitable<Outcome<>> RoundPlanner::plan(Worker& worker, const std::vector<
     }
     const auto status = co_await inspect_queue(worker.engine.source(), queue.name);
     if (!status) co_return fault("{}: the source: {}", name_of(queue), status.error());
-    // At a RabbitMQ, this restarts the x-expires of a classic queue.
-    if (queue.expires && !routes.direct_enqueue)
-      (void)co_await inspect_queue(worker.engine.destination(), queue.name);
     if (row.saved > 0) tasks_.push_back({queue, row.saved, 0, verify, 0, true});
     if (is_gone(*status))
       row.on_deleted_at_source();
@@ -41,6 +43,42 @@ asio::awaitable<Outcome<>> RoundPlanner::plan(Worker& worker, const std::vector<
   }
   merge_session_tasks();
   co_return Outcome<>();
+}
+
+// At a RabbitMQ, a passive declaration restarts the expiry of a classic queue. A quorum queue needs
+// a consumer.
+asio::awaitable<void> RoundPlanner::renew_expiry(Worker& worker, const Queue& queue) {
+  constexpr std::uint64_t hour_ms = 3'600'000;
+  const auto there = co_await inspect_queue(worker.engine.destination(), queue.name);
+  // The clients of these queues delete them.
+  if (!there || queue.auto_delete || queue.will_key || mqtt_client_of(queue.name)) co_return;
+  if (is_gone(*there))
+    co_return state_.skip_queue(queue,
+                                "it has expired or was deleted at the destination, with its "
+                                "bindings and any messages. Run the command again to create it");
+  const shovel::Clock::time_point now = shovel::Clock::now();
+  if (!queue.quorum || there->consumers > 0 || now < state_.of(queue).next_renewal) co_return;
+  state_.of(queue).next_renewal =
+      now + std::chrono::milliseconds(std::min({hour_ms, queue.expires_ms.value_or(hour_ms),
+                                                queue.policy_expires_ms.value_or(hour_ms)}) /
+                                      4);
+  if (const Outcome<> renewed = co_await consume_nothing(worker, queue); !renewed)
+    state_.options.warn(
+        fmt::format("{} can expire at the destination until it has a consumer there: {}",
+                    name_of(queue), renewed.error()));
+}
+
+// Only AMQP 1.0 has consumers without credit.
+asio::awaitable<Outcome<>> RoundPlanner::consume_nothing(Worker& worker, const Queue& queue) {
+  if (!state_.options.to_rabbitmq_4)
+    co_return fault("this command can prevent that only in RabbitMQ 4");
+  const auto link = std::make_unique<shovel::Link>(
+      worker.engine.shared_event(), worker.engine.allowance(), migration_name, std::nullopt);
+  Outcome<> done = co_await link->open(state_.options.to);
+  if (done) done = co_await link->subscribe({.queue = queue.name, .limit = 0});
+  if (done) done = co_await link->reopen();
+  co_await link->disconnect();
+  co_return done;
 }
 
 asio::awaitable<Outcome<>> RoundPlanner::check_auto_delete(Worker& worker,

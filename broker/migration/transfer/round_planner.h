@@ -20,6 +20,8 @@ class RoundPlanner {
   asio::awaitable<Outcome<>> check_auto_delete(Worker& worker, std::vector<Queue> queues);
 
  private:
+  asio::awaitable<void> renew_expiry(Worker& worker, const Queue& queue);
+  asio::awaitable<Outcome<>> consume_nothing(Worker& worker, const Queue& queue);
   void plan_task(const Queue& queue, const QueueStatus& status, Verify verify);
   bool waits_for_consumers(const Task& task);
   bool may_read(const Queue& queue);

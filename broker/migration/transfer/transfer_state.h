@@ -41,6 +41,7 @@ struct QueueState {
   int empty_reads = 0;
   std::string obstacle;  // why its next message cannot move
   Protocol preview_protocol = Protocol::amqp091;
+  shovel::Clock::time_point next_renewal;  // of its expiry at a RabbitMQ
   bool deferred = false, failed = false;
   bool is_unreadable = false;    // for streams
   bool is_full = false;          // a parked worker waits for room in it
