@@ -1,6 +1,7 @@
 #include "broker/migration/amqp10/read_planner.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "broker/migration/amqp10/message_views.h"
@@ -10,6 +11,7 @@ namespace warren::migration {
 namespace {
 
 constexpr std::size_t max_sighting_bytes = 16u << 20;
+constexpr std::size_t least_remembered_joins = 4096;
 // More than the longest sequence of failures and repetitions that one message can need.
 constexpr int max_idle_passes = 8;
 // RabbitMQ gives an AMQP 1.0 link more than this in steps, so a failure would requeue an unknown
@@ -81,7 +83,7 @@ bool ReadPlanner::is_stuck() const {
 std::optional<ReadPlanner::Pass> ReadPlanner::next(std::uint64_t wanted) {
   progress_ = {};
   wanted_ = std::max(wanted_, wanted);
-  if (is_stuck()) return std::nullopt;
+  if (is_stuck() || is_ambiguous_) return std::nullopt;
   if (recovery_.single_previews > 0) return pass_ = {options_.first, 1, true};
   const std::uint64_t most = recovery_.single_passes > 0 ? 1 : options_.window;
   if (!sightings_.empty()) {
@@ -107,7 +109,11 @@ bool ReadPlanner::take(Message& message) {
   const std::uint64_t used =
       options_.has_acquired_count ? shown_count(message) : requeues_of(message);
   const bool is_last = options_.delivery_limit && used >= *options_.delivery_limit;
-  Sighting* const known = pass_.is_preview ? nullptr : find(message);
+  Sighting* known = pass_.is_preview || is_ambiguous_ ? nullptr : find(message);
+  if (known != nullptr && !knows_order() && has_lookalike(*known)) {
+    is_ambiguous_ = true;
+    known = nullptr;
+  }
   Sighting& first = known != nullptr ? *known : add_unknown(message);
   first.is_delivered = true;
   const bool is_complete = first.taken_over == pass_.protocol;
@@ -119,12 +125,41 @@ bool ReadPlanner::take(Message& message) {
   first.is_taken = true;
   ++progress_.taken;
   join(message, first);
+  if (known != nullptr) joined_.push_back({*first.fingerprint, first.view, knows_order()});
+  if (joined_.size() > least_remembered_joins + options_.window) joined_.pop_front();
   return true;
+}
+
+// Otherwise, a quorum queue may deliver unknown requeued messages before the previewed ones.
+bool ReadPlanner::knows_order() const {
+  return !options_.is_quorum || has_met_new_ || has_met_undelivered_ || is_drained_ ||
+         seen_ >= std::max(wanted_, options_.length);
+}
+
+// Whether another message differs from this one only in parts that the other protocol hides.
+bool ReadPlanner::has_lookalike(const Sighting& seen) const {
+  return std::ranges::any_of(sightings_, [&](const Sighting& other) {
+    return other.fingerprint && other.seen_over == seen.seen_over && other.view != seen.view &&
+           other.fingerprint->matches(*seen.fingerprint);
+  });
+}
+
+// The message may have been moved with the preview of an earlier one, which is the missing one.
+void ReadPlanner::on_missing(const Sighting& seen) {
+  if (may_have_confused_ || !seen.fingerprint) return;
+  may_have_confused_ = std::ranges::any_of(joined_, [&](const Joined& moved) {
+    return moved.view != seen.view && moved.fingerprint.matches(*seen.fingerprint);
+  });
 }
 
 ReadPlanner::Sighting ReadPlanner::sighting_of(Message& message, std::uint64_t own_requeues) {
   const std::uint64_t requeues = requeues_of(message);
   restore_redelivered(message, own_requeues);
+  has_met_undelivered_ |= requeues <= own_requeues;
+  const std::hash<std::string> hash;
+  const std::size_t view =
+      hash(message.native) +
+      (message.redelivered ? hash(with_counts(message.properties, {})) : hash(message.properties));
   largest_bytes_ = std::max(largest_bytes_, message.properties.size() + message.native.size());
   const bool has_second_view = pass_.protocol == Protocol::amqp091
                                    ? is_readable_over_amqp10(message)
@@ -135,6 +170,7 @@ ReadPlanner::Sighting ReadPlanner::sighting_of(Message& message, std::uint64_t o
           .redelivered = message.redelivered,
           .properties = message.properties,
           .native = message.native,
+          .view = view,
           .body_bytes = message.body.size(),
           .requeues = requeues + 1,
           .may_restart_count = requeues > 0 && is_dead_letter(message)};
@@ -159,16 +195,17 @@ ReadPlanner::Sighting* ReadPlanner::find(Message& message) {
     // No requeued message comes before one that the preview has requeued for the first time.
     const bool has_restarted = seen.may_restart_count && requeues == 1 && !progress_.has_returned;
     // An equal message may be among the unknown ones that were requeued before.
-    const bool is_too_new = options_.is_quorum && requeues < seen.requeues && !has_restarted;
+    const bool is_too_new =
+        options_.is_quorum ? requeues < seen.requeues && !has_restarted : !message.redelivered;
     if (!seen.is_delivered && !is_too_new && seen.fingerprint &&
         seen.fingerprint->matches(fingerprint))
       return &seen;
   }
   // An unknown message that was requeued before comes first, and may have the expected count.
-  const bool knows_order = has_met_new_ || is_drained_ || seen_ >= wanted_;
+  const bool has_seen_all = has_met_new_ || is_drained_ || seen_ >= wanted_;
   const bool is_confirmed = options_.is_quorum
                                 ? requeues == expected.requeues &&
-                                      (knows_order || expected.may_restart_count || requeues == 1)
+                                      (has_seen_all || expected.may_restart_count || requeues == 1)
                                 : expected.is_second_attempt;
   return is_confirmed && expected.fingerprint->resembles(fingerprint) ? &expected : nullptr;
 }
@@ -179,11 +216,17 @@ ReadPlanner::Sighting& ReadPlanner::add_unknown(Message& message) {
   const bool has_expected = !pass_.is_preview && progress_.cursor < sightings_.size();
   Sighting& seen =
       sightings_.emplace_back(sighting_of(message, recovery_.single_previews > 0 ? 1 : 0));
+  // If the order had been as assumed, no further requeued message would have come.
+  if (options_.is_quorum && seen.requeues > 1 && !may_have_confused_)
+    may_have_confused_ = std::ranges::any_of(joined_, [&](const Joined& moved) {
+      return !moved.knew_order && moved.fingerprint.matches(*seen.fingerprint);
+    });
   if (!has_expected || options_.is_quorum) return seen;
   Sighting& expected = sightings_[progress_.cursor];
   if (expected.seen_over == pass_.protocol || !expected.fingerprint->resembles(*seen.fingerprint))
     return seen;
   // This is either another message, or its views differ unexpectedly. A further pass tells which.
+  on_missing(expected);
   --seen_;
   seen.is_second_attempt = true;
   if (!expected.redelivered && std::exchange(seen.redelivered, false) && options_.is_quorum)
@@ -281,6 +324,7 @@ void ReadPlanner::drop_and_reorder(bool has_failed) {
   std::uint64_t position = 0;
   for (Sighting& seen : sightings_) {
     const bool is_missed = position++ < pass_.limit && counts_misses && !seen.is_delivered;
+    if (is_missed) on_missing(seen);
     if (seen.is_taken || (is_missed && (++seen.misses > 1 || has_seen_all))) continue;
     seen.may_restart_count &= seen.is_delivered || !progress_.has_returned;
     if (!std::exchange(seen.is_delivered, false) || options_.is_quorum)

@@ -34,6 +34,7 @@ class ReadPlanner {
     std::uint8_t max_priority = 0;  // of a classic queue
     // RabbitMQ 4.3 counts requeues in x-acquired-count. Before, that is a header like any other.
     bool has_acquired_count = false;
+    std::uint64_t length = 0;  // of the queue, if that is more than is wanted
   };
   struct Pass {
     Protocol protocol = Protocol::amqp091;
@@ -59,6 +60,10 @@ class ReadPlanner {
   Protocol preview_protocol() const { return options_.first; }
   // The messages that were moved in one view, because a requeue would have dropped them.
   std::uint64_t at_last_delivery() const { return at_last_delivery_; }
+  // It has stopped, because it could not tell which preview belongs to a message.
+  bool is_ambiguous() const { return is_ambiguous_; }
+  // A later delivery has shown that a moved message may have got the preview of another.
+  bool may_have_confused() const { return may_have_confused_; }
 
  private:
   // A message that was seen, and is back at the source.
@@ -69,12 +74,19 @@ class ReadPlanner {
     Protocol taken_over = Protocol::amqp091;  // the same one if the other cannot read it
     bool redelivered = false;
     std::string properties, native;
+    std::size_t view = 0;  // a hash of these two, without the counts of deliveries
     std::uint64_t body_bytes = 0;
     std::uint64_t requeues = 0;                   // that a quorum queue has counted, including ours
     bool may_restart_count = false;               // it may be a dead letter's inherited count
     bool is_second_attempt = false;               // an earlier sighting only resembled it
     int misses = 0;                               // passes that should have delivered it
     bool is_delivered = false, is_taken = false;  // in this pass
+  };
+  // A sighting whose message was moved.
+  struct Joined {
+    Fingerprint fingerprint;
+    std::size_t view = 0;
+    bool knew_order = false;
   };
   struct PassProgress {
     std::uint64_t arrived = 0, taken = 0;
@@ -95,6 +107,9 @@ class ReadPlanner {
   std::uint64_t requeues_of(const Message& message) const;
   std::string with_counts(std::string_view properties, const amqp::FieldTable& counts) const;
   Sighting sighting_of(Message& message, std::uint64_t own_requeues);
+  bool knows_order() const;
+  bool has_lookalike(const Sighting& seen) const;
+  void on_missing(const Sighting& seen);
   Sighting* find(Message& message);
   Sighting& add_unknown(Message& message);
   void restore_redelivered(Message& message, std::uint64_t own_requeues);
@@ -107,10 +122,12 @@ class ReadPlanner {
   PassProgress progress_;
   Recovery recovery_;
   std::deque<Sighting> sightings_;  // in the order in which they must be moved
+  std::deque<Joined> joined_;       // the latest ones
   std::uint64_t wanted_ = 0, seen_ = 0, batch_ = 1, at_last_delivery_ = 0;
   std::size_t largest_bytes_ = 1;
   int idle_passes_ = 0;
-  bool is_drained_ = false;
+  bool is_drained_ = false, is_ambiguous_ = false, may_have_confused_ = false;
+  bool has_met_undelivered_ = false;  // like has_met_new_, but ignores requeues after a failure
   bool has_met_new_ = false;  // in any pass, so no unknown message is among the requeued ones
 };
 

@@ -39,6 +39,11 @@ void report_row(Components& parts, const Queue& queue, const LedgerRow& row) {
   if (row.from_auto_delete > 0)
     report_degraded(parts, fmt::format("{}: {} messages of this auto-delete queue {}",
                                        name_of(queue), row.from_auto_delete, consequence));
+  if (row.may_be_confused)
+    report_degraded(parts,
+                    name_of(queue) +
+                        ": its order changed between two reads, so messages that are otherwise "
+                        "equal may have each other's nested headers or AMQP 1.0 properties");
   if (row.is_verified && row.waiting > 0)
     parts.report_omission(
         fmt::format("{} was deleted or has expired at the source, where it last had {} messages",

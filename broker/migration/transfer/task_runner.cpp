@@ -192,13 +192,14 @@ asio::awaitable<Outcome<TransferResult>> TaskRunner::read_twice(Worker& worker, 
   const Queue& queue = task.queue;
   Protocol& first = state_.of(queue).preview_protocol;
   ReadPlanner planner({request.window, task.is_probe() ? Protocol::amqp091 : first, queue.quorum,
-                       queue.delivery_limit, queue.max_priority,
-                       state_.options.has_acquired_count});
+                       queue.delivery_limit, queue.max_priority, state_.options.has_acquired_count,
+                       task.messages});
   DeliveryGuard guard(state_, pool_, worker, task);
   const DoubleRead job{worker.connections, planner, guard, queue.quorum, task.is_probe()};
   const Outcome<TransferResult> result = co_await transfer_in_both_views(job, std::move(request));
   if (!task.is_probe()) first = planner.preview_protocol();
   state_.row_of(queue).at_last_delivery += planner.at_last_delivery();
+  state_.row_of(queue).may_be_confused |= planner.may_have_confused();
   co_return result;
 }
 

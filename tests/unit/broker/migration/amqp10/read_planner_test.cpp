@@ -179,6 +179,10 @@ TEST(ReadPlanner, RequeuedMessagesKeepTheirOrderAndMarkWhateverTheirNumber) {
       ModelQueue queue(planner_options(variant % 2 == 1, 20), stored_messages(letters));
       queue.shows_numbers = variant < 2;
       queue.run();
+      if (queue.planner.is_ambiguous()) {
+        ASSERT_TRUE(variant == 3 && requeued >= 4 && queue.moved.empty()) << letters;
+        continue;
+      }
       ASSERT_EQ(queue.numbers(), numbers_below(letters.size())) << letters << " " << variant;
       for (std::size_t at = 0; at < letters.size(); ++at)
         ASSERT_EQ(queue.moved[at].redelivered, at < requeued);
@@ -194,6 +198,46 @@ TEST(ReadPlanner, MessagesWithEqualBodiesAndUnevenCountsAreNotConfused) {
     queue.run();
     ASSERT_EQ(queue.numbers(), numbers_below(messages.size())) << code;
   }
+}
+
+TEST(ReadPlanner, MessagesThatDifferOnlyInHiddenPartsStayUntilTheWindowCoversThem) {
+  for (int code = 0; code < 128; ++code) {
+    std::vector<Stored> messages = stored_messages("rrrrrrrbb");
+    for (Stored& stored : messages)
+      stored.requeues += code >> stored.number & 1;
+    std::vector<int> moved;
+    for (const std::uint16_t window : {4, 10}) {
+      ModelQueue queue({.window = window, .is_quorum = true}, messages);
+      queue.shows_numbers = false;
+      queue.run();
+      for (const int number : queue.numbers())
+        moved.push_back(number);
+      messages = queue.ready;
+    }
+    std::ranges::sort(moved);
+    ASSERT_EQ(moved, numbers_below(9)) << code;
+  }
+}
+
+TEST(ReadPlanner, ReportsThatOneOfSeveralLookalikesHasDisappeared) {
+  for (const int variant : {0, 1, 2, 3}) {
+    ModelQueue queue(planner_options(variant % 2 == 1, 20), stored_messages("bbbbbbbbbb"));
+    queue.shows_numbers = variant < 2;
+    queue.before_pass = [&, passes = 0](const ReadPlanner::Pass&) mutable {
+      if (passes++ == 3) queue.ready.erase(queue.ready.begin());
+    };
+    queue.run();
+    EXPECT_EQ(queue.planner.may_have_confused(), !queue.shows_numbers) << variant;
+  }
+}
+
+TEST(ReadPlanner, ReportsALookalikeThatCameBeforeThePreviewedMessage) {
+  std::vector<Stored> messages = stored_messages("rrb");
+  messages[1].requeues = 2;
+  ModelQueue queue({.window = 1, .is_quorum = true}, messages);
+  queue.shows_numbers = false;
+  queue.run();
+  EXPECT_TRUE(queue.planner.may_have_confused());
 }
 
 TEST(ReadPlanner, DeadLettersKeepTheirOrderAndTheirInheritedCounts) {
