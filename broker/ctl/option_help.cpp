@@ -27,7 +27,8 @@ constexpr OptionHelp option_helps[] = {
      "list_kafka_transactions"},
     {"--all", only_for_compatibility},
     {"--allow-degraded",
-     "Exit with 0 even if messages could be read only once, or retention has shortened a stream"},
+     "Accept that messages lose properties, their exchange or their time, and that the limits of a "
+     "stream or a drop-head queue remove some"},
     {"--append", "Add the messages even to queues that already hold some"},
     {"--apply-to", "all (default), exchanges, queues, classic_queues, quorum_queues or streams"},
     {"--backup", "Check only this backup (default: all)", "verify_backup"},

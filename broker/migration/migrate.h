@@ -30,7 +30,7 @@ struct Plan {
   std::chrono::seconds reconnect_grace{0};   // how long the source must be without clients
   bool is_dry_run = false;
   bool is_forced = false;        // start although the destination lacks space
-  bool allows_degraded = false;  // messages that are read once, and streams that are shortened
+  bool allows_degraded = false;  // see "Exit codes" in docs/migrate/messages.md
   Folder save_to;
   std::function<void(const std::string&)> inform, warn;
   std::function<bool(const Progress&)> report;  // returns false to stop

@@ -22,10 +22,11 @@
 namespace warren::migration {
 
 struct Progress {
-  std::uint64_t moved = 0;     // in this run
-  std::uint64_t waiting = 0;   // known to be left at the source
-  std::uint64_t rerouted = 0;  // moved messages that show the migration exchange
-  std::uint64_t renamed = 0;   // moved messages that went through the default exchange
+  std::uint64_t moved = 0;      // in this run
+  std::uint64_t waiting = 0;    // known to be left at the source
+  std::uint64_t rerouted = 0;   // moved messages that show the migration exchange
+  std::uint64_t renamed = 0;    // moved messages that went through the default exchange
+  std::uint64_t annotated = 0;  // the same, because they were published over AMQP 1.0
 };
 
 // The result of one round in one vhost.

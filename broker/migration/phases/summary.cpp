@@ -39,6 +39,10 @@ void report_row(Components& parts, const Queue& queue, const LedgerRow& row) {
   if (row.from_auto_delete > 0)
     report_degraded(parts, fmt::format("{}: {} messages of this auto-delete queue {}",
                                        name_of(queue), row.from_auto_delete, consequence));
+  if (row.is_stream && row.confirmed > 0 &&
+      (parts.destination.is_rabbitmq() || !parts.streams.is_direct(queue)))
+    report_degraded(parts, fmt::format("{}: {} records have the time of their copy", name_of(queue),
+                                       row.confirmed));
   if (row.may_be_confused)
     report_degraded(parts,
                     name_of(queue) +
@@ -55,17 +59,23 @@ void report_row(Components& parts, const Queue& queue, const LedgerRow& row) {
         name_of(queue), row.gone()));
 }
 
-void report_routes(const Components& parts) {
+void report_routes(Components& parts) {
   if (const std::uint64_t count = parts.transfer.progress().rerouted; count > 0)
-    parts.plan.warn(
+    report_degraded(
+        parts,
         fmt::format("{} messages now show the exchange '{}'; their original exchange is in the "
                     "header x-original-exchange",
                     count, migration_name));
   if (const std::uint64_t count = parts.transfer.progress().renamed; count > 0)
-    parts.plan.warn(
+    report_degraded(
+        parts,
         fmt::format("{} messages show the default exchange and their queue's name as the routing "
                     "key, because their headers fill a whole frame",
                     count));
+  if (const std::uint64_t count = parts.transfer.progress().annotated; count > 0)
+    report_degraded(parts, fmt::format("{} AMQP 1.0 messages show the default exchange and their "
+                                       "queue's name as the routing key",
+                                       count));
 }
 
 }  // namespace
@@ -75,7 +85,7 @@ Outcome<Completion> summarize(Components& parts, const Outcome<>& done) {
   const bool has_finished = done && !parts.transfer.is_stopped();
   bool adds_up = true;
   for (const auto& [name, row] : parts.ledger) {
-    const Queue queue{.vhost = name.first, .name = name.second};
+    const Queue queue{.vhost = name.first, .name = name.second, .stream = row.is_stream};
     report_row(parts, queue, row);
     if (has_finished && parts.preflight.shortened_streams.contains(name))
       check_retention(parts, queue, row);

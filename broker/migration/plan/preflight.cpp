@@ -332,10 +332,10 @@ class PreflightCheck {
     std::ranges::for_each(exchange_warnings(moving_), plan_.warn);
     std::ranges::for_each(topic_warnings(moving_, destination_), plan_.warn);
     if (has_streams_ && destination_.is_rabbitmq())
-      result_.notes.emplace_back("The records of streams get new offsets and times.");
+      add_degradation("The records of streams get new offsets and times.");
     else if (has_streams_ && source_.is_rabbitmq() && plan_.stream_port == 0 &&
              source_.stream_ports(plan_.source, plan_.from.tls.has_value()).empty())
-      result_.notes.emplace_back(
+      add_degradation(
           "Without the source's stream protocol, the records of streams get the time of the copy.");
   }
 

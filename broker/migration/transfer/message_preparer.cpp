@@ -88,7 +88,8 @@ bool MessagePreparer::address_to_link(Message& message, const Queue& queue, cons
                    "intact. To move its AMQP 0-9-1 form, add --read-as amqp091");
   const std::string exchange = message.exchange;
   if (!address_message(message, queue, routes, now_for_ttl())) return false;
-  if (address_over_amqp10(message, queue, exchange))
+  if (!address_over_amqp10(message, queue, exchange)) return true;
+  if (state_.progress.annotated++ == 0)
     state_.options.warn(
         "AMQP 1.0 messages will show the default exchange and their queue's name as the routing "
         "key. Their own are in the annotations x-original-exchange and x-original-routing-key");
