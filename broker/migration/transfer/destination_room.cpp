@@ -56,7 +56,9 @@ std::uint64_t DestinationRoom::free_places(const Queue& queue, std::uint64_t rea
     const json::value there = get_quickly(destination_, path);
     const std::uint64_t size = average_ready_bytes(get_quickly(source_, path))
                                    .value_or(average_ready_bytes(there).value_or(1));
-    const std::uint64_t used = ready * average_ready_bytes(there).value_or(size);
+    const std::uint64_t used = count_at(there, "messages_ready") == ready
+                                   ? count_at(there, "message_bytes_ready").value_or(ready * size)
+                                   : ready * average_ready_bytes(there).value_or(size);
     const std::uint64_t fitting = (capacity.bytes - std::min(capacity.bytes, used)) / size;
     // The first messages may be larger than the average, and such a queue would not refuse them.
     places = capacity.drops_head && fitting < wanted ? 0 : std::min(places, fitting);
