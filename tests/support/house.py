@@ -172,7 +172,7 @@ class House:
             try:
                 assert begun.wait(60)
                 start = time.monotonic()
-                with Mover(source, destination, "--grace", "0") as mover:
+                with Mover(source, destination, "--grace", "0", "--allow-degraded") as mover:
                     mover.says(TURN, timeout)
                     took = time.monotonic() - start
                     mover.says("Connections at the source")

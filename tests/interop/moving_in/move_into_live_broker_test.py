@@ -1,6 +1,7 @@
 """`warrenctl move_from` into a broker that has definitions and clients of its own."""
 
 import dataclasses
+import pathlib
 import re
 from collections.abc import Iterator
 
@@ -195,6 +196,69 @@ def test_a_full_queue_gets_nothing_that_it_would_dead_letter(places: Places) -> 
     fill(old, "q", 5, arguments)
     assert "is full at the destination" in move(old, new, 65)
     assert (old.count("q"), new.count("q"), new.count("dead")) == (5, 5, 0)
+
+
+def publish(place: Place, queue: str, *bodies: bytes) -> None:
+    with place.channel() as channel:
+        channel.confirm_delivery()
+        for body in bodies:
+            channel.basic_publish("", queue, body)
+
+
+def test_a_late_backlog_displaces_nothing_without_consent(places: Places) -> None:
+    old, new = places
+    for queue in ("x-max-length", "x-max-length-bytes"):
+        fill(old, queue, 4, {queue: 5})
+        fill(new.make(), queue, 3, {queue: 5})
+    with Mover(old, new, "--grace", "0") as mover:
+        assert mover.end() == 65 and "would drop others" in mover.output, mover.output
+    assert [place.count("x-max-length") for place in places] == [2, 5]
+    assert [place.count("x-max-length-bytes") for place in places] == [4, 3]
+    with Mover(old, new, "--no-wait", "--allow-degraded") as mover:
+        mover.succeeds()
+    assert old.count("x-max-length") == old.count("x-max-length-bytes") == 0
+
+
+def refuse_one_of_two(places: Places, queue: str) -> None:
+    """A message of the average size would fit at the destination, but the first one does not."""
+    for place, bodies in zip(places, ([bytes(15), b"m"], [bytes(90)]), strict=True):
+        fill(place, queue, 0, {"x-max-length-bytes": 100, "x-queue-type": "classic",
+                               "x-overflow": "reject-publish"})
+        publish(place, queue, *bodies)
+
+
+def test_a_failed_save_holds_up_no_other_queue(places: Places, tmp_path: pathlib.Path) -> None:
+    old, folder = places[0], tmp_path / "saved"
+    fill(old, "q", 0, {"x-queue-type": "quorum", "x-delivery-limit": 0})
+    fill(old, "other", 0)
+    with Node(PORT + 9, settings={"max_message_size": 2000}) as node:
+        new = Place(node.wait().port, node.port + 1, old.vhost)
+        with old.channel(), Mover(old, new, "--save-to", str(folder)) as mover:
+            mover.says(TURN)
+            folder.write_text("not a folder")
+            publish(old, "q", bytes(3000))
+            mover.says("cannot be saved")
+            fill(old, "other", 1)
+            wait_until(lambda: new.count("other") == 1, what="the other queue's message")
+            mover.process.terminate()
+            folder.unlink()
+            assert mover.end() == 65 and "1 messages are saved" in mover.output, mover.output
+
+
+@pytest.mark.slow
+def test_more_queues_are_refused_than_can_wait(places: Places) -> None:
+    old, new = places
+    queues = [f"q{number}" for number in range(270)]
+    move(old, new)
+    for queue in queues:
+        refuse_one_of_two(places, queue)
+    with Mover(old, new, "--grace", "0") as mover:
+        wait_until(lambda: mover.output.count("They are retried") == len(queues), 600, interval=1)
+        with new.channel() as channel:
+            for queue in queues:
+                assert channel.basic_get(queue, auto_ack=True)[2] == bytes(90)
+        mover.succeeds(600)
+    assert {(old.count(queue), new.count(queue)) for queue in queues} == {(0, 2)}
 
 
 def test_what_is_taken_behind_a_refused_message_leaves_the_source(places: Places) -> None:

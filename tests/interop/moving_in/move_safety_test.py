@@ -174,7 +174,43 @@ def test_a_degraded_result_needs_consent(places):
             channel.basic_publish("", "brief", b"m", pika.BasicProperties(delivery_mode=2))
         said = move(places, status, *options)
         assert "The retention of stream 's'" in said and "has removed the records before" in said
+        assert ("50 records have the time of their copy" in said) == (status == 65)
         assert row_of(said, old, "brief") == "1 1 0 0 moved, 1 read only once"
+
+
+def test_new_times_and_another_exchange_need_consent(places):
+    rabbit, warren = places
+    for status, options in ((65, []), (0, ["--allow-degraded"])):
+        fill(warren.make(), "q", 0)
+        with warren.channel() as channel:
+            channel.confirm_delivery()
+            channel.queue_bind("q", "amq.fanout")
+            channel.basic_publish("amq.fanout", "", b"m")
+        with rabbit.channel():
+            assert "1 messages now show the exchange" in move((warren, rabbit), status, *options)
+    for status, options in ((65, []), (0, ["--allow-degraded"])):
+        fill(warren, "s", 1, {"x-queue-type": "stream"})
+        move((warren, rabbit), status, "--dry-run", *options)
+        assert "1 records have the time of their copy" in move((warren, rabbit), status, *options)
+
+
+@pytest.mark.slow
+def test_a_quorum_queue_does_not_expire_at_rabbitmq_unnoticed(places):
+    rabbit, warren = places
+    with warren.make().channel() as client:
+        fill(warren, "jobs", 0, QUORUM | {"x-expires": 10_000})
+        client.basic_consume("jobs", print)
+        with Mover(warren, rabbit, "--grace", "0") as mover:
+            mover.says(TURN)
+            fill(rabbit, "jobs", 1, QUORUM | {"x-expires": 10_000})
+            fill(rabbit, "clock", 0, QUORUM | {"x-expires": 20_000})
+            wait_until(lambda: rabbit.api.ask("GET", f"queues/{rabbit.vhost}/clock").status == 404,
+                       interval=1)
+            assert not rabbit.read("jobs", b"0")[0].method.redelivered
+            rabbit.api.do("DELETE", f"queues/{rabbit.vhost}/jobs")
+            mover.says("has expired or was deleted at the destination")
+            client.connection.close()
+            assert mover.end() == 65, mover.output
 
 
 def test_an_auto_delete_queue_moves_before_its_consumer_leaves(places):

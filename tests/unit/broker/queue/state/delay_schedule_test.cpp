@@ -56,6 +56,12 @@ TEST_F(DelayScheduleTest, ThePublisherOfAnOverduePreparedMessageIsAsked) {
   EXPECT_EQ(state.schedule.next_due(), Stamp(1500 + question_interval_ms));
 }
 
+TEST_F(DelayScheduleTest, APreparedMessageThatTimesOutIsReported) {
+  prepare(7, false);
+  state.schedule.release_due(*state.schedule.next_due(), effects);
+  EXPECT_EQ(effects.undecided, std::vector{record.id});
+}
+
 TEST_F(DelayScheduleTest, TakingAPreparedMessageEndsItsTimeout) {
   prepare(7, true);
   EXPECT_TRUE(state.schedule.take_prepared(record, key));
