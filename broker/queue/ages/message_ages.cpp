@@ -34,7 +34,8 @@ class LevelSearch {
     std::optional<Message> found;
     messages_.for_each(from, [&](const Message& message) {
       if (is_unacknowledged(message)) found = message;
-      const bool may_follow = queue_->passed(message.ordinal) || queue_->checkouts.ahead() > 0;
+      const bool may_follow = queue_->passed(message.ordinal) || queue_->checkouts.ahead() > 0 ||
+                              !queue_->hold.reserved().empty();
       return !found && may_follow && ++steps < max_steps;
     });
     return steps < max_steps ? found : search_checkouts(from);

@@ -41,6 +41,7 @@ void Settlements::remove_messages(QueueRecord& record, std::span<const MessageId
   const std::vector<Message> removed = record.messages.erase(accepted);
   for (const Message& message : removed) {
     erase_key(record.returns, message.ordinal);
+    erase_key(record.picked, message.ordinal);
     erase_key(record.retries, message.ordinal);
     effects.settled.push_back({record.id, message.ordinal, message.id});
     release(record.id, message.id, effects);
@@ -98,6 +99,7 @@ void Settlements::drop_message(QueueRecord& record, const Message& message, Deat
                                Effects& effects) {
   record.messages.erase(message.id);
   erase_key(record.returns, message.ordinal);
+  erase_key(record.picked, message.ordinal);
   erase_key(record.retries, message.ordinal);
   const MessageRef ref{record.id, message.ordinal, message.id};
   effects.settled.push_back(ref);

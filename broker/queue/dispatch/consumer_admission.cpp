@@ -63,7 +63,7 @@ void ConsumerAdmission::admit(DispatchQueue& queue, SessionId session, const Con
   const bool known = queue.consumers.find(session, consumer.number) != nullptr;
   const bool alone = consumer.exclusive || queue.consumers.exclusive();
   const bool refused =
-      !known && ((alone && !queue.consumers.empty()) ||
+      !known && ((alone && !queue.consumers.empty()) || queue.hold.keeps_exclusive_use() ||
                  (consumer.exclusive && has_single_active(context_.machine.find(queue.id))));
   if (refused || queue.takeover.is_replaced(consumer)) {
     context_.pending.consumes.push_back(
@@ -83,7 +83,9 @@ void ConsumerAdmission::answer_consumers(DispatchQueue& queue, Poll& out) {
     const auto [session, number] = unanswered;
     const ConsumerState* state = queue.consumers.find(session, number);
     if (state == nullptr) continue;
-    if (excludes_others(record, state->consumer) && !state->touched) {
+    const bool is_recorded = record == nullptr || !state->consumer.exclusive ||
+                             marks_.record_exclusive_use(queue, *record);
+    if (excludes_others(record, state->consumer) && !(state->touched && is_recorded)) {
       touches_.request_touch(queue, session, out.needs.touches);
       queue.admission.unanswered_.push_back(unanswered);
       continue;
@@ -108,6 +110,7 @@ ConsumerState& ConsumerAdmission::register_consumer(DispatchQueue& queue, Sessio
   for (const auto& [message, checkout] : queue.checkouts.of(session))
     if (checkout.consumer == consumer.number && (!checkout.settling || checkout.charged))
       queue.consumers.charge(state, checkout.octets, config);
+  queue.hold.on_consumer();
   if (queue.hold.is_on()) queue.consumers.elect_anew(config);
   state.touched = touches_.is_touched(queue, session);
   readers_.start(queue, state);
@@ -176,6 +179,8 @@ void ConsumerAdmission::remove_consumer(DispatchQueue& queue, ConsumerState& sta
   marks_.schedule_review(queue);
   // Another consumer may have become the single active one.
   if (!queue.consumers.empty()) return context_.queues.activate(queue);
+  if (const QueueRecord* record = context_.machine.find(queue.id))
+    marks_.record_exclusive_use(queue, *record);
   context_.pending.consumers_gone.push_back(queue.id);
   auto_delete_.watch(queue.id);
   limits_.expiry().on_used(queue.id, context_.term.now());
@@ -209,7 +214,7 @@ void ConsumerAdmission::admit_waiting(DispatchQueue& queue) {
 void ConsumerAdmission::resume(DispatchQueue& queue) {
   admit_waiting(queue);
   context_.queues.activate(queue);
-  if (!queue.stopped()) limits_.request_check(queue);
+  if (queue.may_drop()) limits_.request_check(queue);
 }
 
 void ConsumerAdmission::forget_requests(DispatchQueue& queue, SessionId session) {

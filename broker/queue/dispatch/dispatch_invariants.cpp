@@ -42,8 +42,9 @@ std::string broken_in_order(const DispatchQueue& queue, const QueueRecord* recor
     if (!queue.passed(ordinal) || record == nullptr || !record->messages.find(ordinal))
       return fmt::format("queue {}: ordinal {} came back", queue.id, ordinal);
   for (const auto& [ordinal, size] : queue.hold.reserved())
-    if (!queue.passed(ordinal) || record == nullptr || !record->messages.find(ordinal) ||
-        queue.returned->contains(ordinal) || !queue.hold.expects_session())
+    if (queue.seen_ahead->contains(ordinal) || record == nullptr ||
+        !record->messages.find(ordinal) || queue.returned->contains(ordinal) ||
+        !queue.hold.expects_session())
       return fmt::format("queue {}: ordinal {} is reserved", queue.id, ordinal);
   for (Ordinal ordinal : *queue.seen_ahead)
     if (queue.passed(ordinal) || record == nullptr || !record->messages.find(ordinal))

@@ -87,6 +87,7 @@ struct DispatchQueue {
 
   // While true, it is not known which messages are ready.
   bool stopped() const { return hold.is_on() || !freezers->empty(); }
+  bool may_drop() const { return hold.may_drop() && freezers->empty(); }
   bool may_admit() const { return hold.may_admit() && freezers->empty(); }
   // True if a consumer or a get is waiting for a message.
   bool waited_for() const {

@@ -322,6 +322,8 @@ std::size_t Dispatcher::serve(DispatchQueue& queue, std::size_t limit, Poll& out
   const QueueRecord* record = context_.machine.find(queue.id);
   if (record == nullptr) return serve_nothing(queue, out);
   if (queue.admission.has_unanswered()) admission_.answer_consumers(queue, out);
+  // No delivery may overtake the answer to its consumer.
+  if (!marks_.record_exclusive_use(queue, *record) && queue.admission.has_unanswered()) return 0;
   if (!queue.hold.may_deliver() || marks_.is_handing_over()) return 0;
   const bool is_paused = record->settings->is_paused();
   if (record->stream)

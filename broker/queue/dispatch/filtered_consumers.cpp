@@ -112,6 +112,7 @@ Selection::Look FilteredConsumers::offer(Turn& turn, const Message& message) {
   const Ready ready{message, queue.pick(message.ordinal)};
   Ordinal& picked_end = queue.level(level_of(message.ordinal), &record).picked_end;
   picked_end = std::max(picked_end, message.ordinal.next());
+  marks_.on_picked(queue, record, message.ordinal);
   out.handouts.push_back(
       checkouts_.check_out(queue, record, ready, state.session, state.consumer.number));
   context_.sessions.charge_delivery(queue, state, message.octets());

@@ -87,7 +87,8 @@ std::optional<Ready> ReadyReader::peek_fresh(unsigned levels) {
       const Message& message = window_[at_];
       const Checkout* checkout =
           queue_.checkouts.ahead() == 0 ? nullptr : queue_.checkouts.find(message.id);
-      if (checkout == nullptr && !queue_.retries->contains(message.ordinal))
+      if (checkout == nullptr && !queue_.retries->contains(message.ordinal) &&
+          !queue_.hold.is_reserved(message.ordinal))
         return Ready{message, queue_.seen_ahead->contains(message.ordinal)};
       if (checkout != nullptr) queue_.checkouts.pass(message.id);
       if (is_keyed_) join_key_line(queue_, record_, message.ordinal);

@@ -55,6 +55,10 @@ enum class MarkChange : std::uint8_t {
   raise = 0,      // messages below may be handed out from now on
   lower = 1,      // this leader has handed out no message from here on
   delivered = 2,  // messages below have been handed out: see QueueRecord::delivered
+  // These need feature level 5.
+  picked = 3,     // this one message has been handed out: see QueueRecord::picked
+  exclusive = 4,  // sets QueueRecord::has_exclusive_consumer, and names no message
+  shared = 5,     // clears it
 };
 
 struct Level {

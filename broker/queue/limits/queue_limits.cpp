@@ -84,13 +84,13 @@ void QueueLimits::end_poll(Poll& out) {
     const QueueRecord* record = context_.machine.find(id);
     if (queue == nullptr) continue;
     queue->limits.check_requested_ = false;
-    if (record == nullptr || record->sealed || queue->stopped()) continue;
+    if (record == nullptr || record->sealed || !queue->may_drop()) continue;
     if (queue->active) {
       request_check(*queue);
       continue;
     }
     // A consumer waits for a mark or for throttled drops. Serving it requests another check.
-    if (queue->waited_for() && !record->settings->is_paused() &&
+    if (queue->waited_for() && queue->hold.may_deliver() && !record->settings->is_paused() &&
         context_.queues.counts(id).ready > 0 && !is_all_held_back(*queue, *record))
       continue;
     check(*queue, *record, out.needs);

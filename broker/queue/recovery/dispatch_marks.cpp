@@ -63,6 +63,22 @@ void DispatchMarks::enable_exact_marks() {
     schedule_review(*queue);
 }
 
+void DispatchMarks::enable_consumer_marks() {
+  if (context_.config.local || std::exchange(has_consumer_marks_, true)) return;
+  for (const auto& [id, queue] : context_.queues.all())
+    report_checkouts(*queue);
+}
+
+// The queue's consumers may be older than its timeout, or than the feature level.
+void DispatchMarks::report_checkouts(DispatchQueue& queue) {
+  const QueueRecord* record = context_.machine.find(queue.id);
+  if (record == nullptr || !record->settings->disconnected_timeout_ms) return;
+  for (const auto& [message, checkout] : queue.checkouts.all())
+    if (checkout.ahead) on_picked(queue, *record, checkout.ordinal);
+  on_served(queue, *record, 0);
+  context_.queues.activate(queue);
+}
+
 void DispatchMarks::raise(DispatchQueue& queue, Ordinal below, Needs& needs) {
   LevelCursor& level = queue.level(level_of(below), context_.machine.find(queue.id));
   if (context_.config.local || below <= level.mark_asked) return;
@@ -125,6 +141,35 @@ void DispatchMarks::on_served(DispatchQueue& queue, const QueueRecord& record,
   if (has_exact_marks_ && record.settings->disconnected_timeout_ms) unreported_.insert(queue.id);
 }
 
+void DispatchMarks::on_picked(DispatchQueue& queue, const QueueRecord& record,
+                              Ordinal ordinal) const {
+  if (!has_consumer_marks_ || !record.settings->disconnected_timeout_ms) return;
+  std::vector<Ordinal>& picks = queue.marks.unreported_picks_.edit();
+  // A queue that always has unsent handouts is not reported, so its list must be pruned.
+  constexpr std::size_t slack = 1024;
+  if (picks.size() > (2 * queue.checkouts.size()) + slack) {
+    picks.clear();
+    for (const auto& [message, checkout] : queue.checkouts.all())
+      picks.push_back(checkout.ordinal);
+  }
+  picks.push_back(ordinal);
+}
+
+// Only one change is in flight at a time, so the record shows when it has been applied.
+bool DispatchMarks::record_exclusive_use(DispatchQueue& queue, const QueueRecord& record) {
+  if (!has_consumer_marks_ || record.stream) return true;
+  std::optional<bool>& requested = queue.marks.requested_exclusive_;
+  if (requested && *requested != record.has_exclusive_consumer) return false;
+  requested.reset();
+  const bool is_exclusive = record.settings->disconnected_timeout_ms &&
+                            (queue.consumers.exclusive() || queue.hold.keeps_exclusive_use());
+  if (is_exclusive == record.has_exclusive_consumer) return true;
+  requested = is_exclusive;
+  context_.pending.needs.marks.push_back(
+      {queue.id, {}, {}, is_exclusive ? MarkChange::exclusive : MarkChange::shared});
+  return false;
+}
+
 // The deliveries do not wait for this fact. It lets the next leader keep these messages for their
 // consumers without stopping the queue: see FailoverHold.
 bool DispatchMarks::report_delivered(const std::function<bool(QueueId)>& has_unsent) {
@@ -132,12 +177,16 @@ bool DispatchMarks::report_delivered(const std::function<bool(QueueId)>& has_uns
   const std::size_t before = facts.size();
   std::erase_if(unreported_, [&](QueueId id) {
     if (has_unsent(id)) return false;
-    if (DispatchQueue* queue = context_.queues.find(id))
-      for (auto& [number, level] : queue->levels)
-        if (const Ordinal end = first_unseen(*queue, number); end != level.reported) {
-          level.reported = end;
-          facts.push_back({id, number, end, MarkChange::delivered});
-        }
+    DispatchQueue* queue = context_.queues.find(id);
+    if (queue == nullptr) return true;
+    for (const Ordinal ordinal : *queue->marks.unreported_picks_)
+      facts.push_back({id, level_of(ordinal), ordinal, MarkChange::picked});
+    if (!queue->marks.unreported_picks_->empty()) queue->marks.unreported_picks_.edit().clear();
+    for (auto& [number, level] : queue->levels)
+      if (const Ordinal end = first_unseen(*queue, number); end != level.reported) {
+        level.reported = end;
+        facts.push_back({id, number, end, MarkChange::delivered});
+      }
     return true;
   });
   return facts.size() > before;
@@ -153,8 +202,7 @@ void DispatchMarks::schedule_review(DispatchQueue& queue) {
 
 void DispatchMarks::on_applied(const Effects& effects) {
   for (QueueId id : effects.configured)
-    if (DispatchQueue* queue = context_.queues.find(id))
-      if (const QueueRecord* record = context_.machine.find(id)) on_served(*queue, *record, 0);
+    if (DispatchQueue* queue = context_.queues.find(id)) report_checkouts(*queue);
   for (QueueId id : effects.lowered) {
     DispatchQueue* queue = context_.queues.find(id);
     if (queue == nullptr || --queue->marks.lowerings_ > 0) continue;

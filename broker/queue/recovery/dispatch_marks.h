@@ -7,9 +7,11 @@
 #include <functional>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
+#include "broker/base/lazy.h"
 #include "broker/queue/deadlines.h"
 #include "broker/queue/effects.h"
 #include "broker/queue/facts.h"
@@ -34,12 +36,16 @@ class DispatchMarks {
     MarkStride stride_;
     std::optional<BootTime> review_at_;
     std::uint32_t lowerings_ = 0;  // requested and not applied
+    std::optional<bool> requested_exclusive_;
+    Lazy<std::vector<Ordinal>> unreported_picks_;
   };
 
   explicit DispatchMarks(DispatchContext& context) : context_(context) {}
 
-  // Call it once the cluster's feature level allows every MarkChange. Until then marks only rise.
+  // Call it once the cluster's feature level is 4. Until then marks only rise.
   void enable_exact_marks();
+  // Call it once the level allows every MarkChange.
+  void enable_consumer_marks();
 
   // Requests that messages of that level below `below` may be delivered.
   void raise(DispatchQueue& queue, Ordinal below, Needs& needs);
@@ -53,6 +59,10 @@ class DispatchMarks {
                                        std::uint64_t count);
 
   void on_served(DispatchQueue& queue, const QueueRecord& record, std::uint64_t handouts);
+  // The message is handed out, possibly before earlier ones.
+  void on_picked(DispatchQueue& queue, const QueueRecord& record, Ordinal ordinal) const;
+  // Keeps QueueRecord::has_exclusive_consumer up to date. Returns false until that is committed.
+  bool record_exclusive_use(DispatchQueue& queue, const QueueRecord& record);
   // Reports how far the queues with x-consumer-disconnected-timeout have delivered, except those
   // whose handouts are not all sent. Returns true if that needs a poll.
   bool report_delivered(const std::function<bool(QueueId)>& has_unsent);
@@ -82,6 +92,7 @@ class DispatchMarks {
 
   std::uint64_t stride_of(const DispatchQueue& queue, bool consumers_wait) const;
   void advance(DispatchQueue& queue, Ordinal next, bool consumers_wait, Needs& needs);
+  void report_checkouts(DispatchQueue& queue);
   void lower(DispatchQueue& queue, LevelNumber number, Ordinal below);
   bool review(DispatchQueue& queue, const QueueRecord& record);
 
@@ -91,6 +102,7 @@ class DispatchMarks {
   std::optional<Probe> probe_;
   BootTime commit_time_{0};  // the longest of the recent probes
   bool has_exact_marks_ = false;
+  bool has_consumer_marks_ = false;
   bool is_handing_over_ = false;
 };
 

@@ -111,6 +111,7 @@ void FailoverHold::await(SessionId session, const QueueRecord& record) {
   holds_.start(session, record.id, std::nullopt, now);
   if (!timeout) return;
   state.within_timeout.insert(session);
+  state.is_exclusive = record.has_exclusive_consumer;
   timeouts_.start(session, record.id, timeout, now);
 }
 
@@ -166,23 +167,34 @@ bool FailoverHold::may_overtake(const DispatchQueue& queue, const QueueRecord& r
 void FailoverHold::reserve_delivered(DispatchQueue& queue, const QueueRecord& record) {
   PerQueue::State& state = queue.hold.state_.edit();
   state.delivers = true;
-  for (const auto& [number, delivered] : *record.delivered) {
-    LevelCursor& level = queue.level(number, &record);
-    const Ordinal end = end_of_delivered(record, number);
-    visit_between(record, level.cursor, end, [&](const Message& message) {
-      const bool is_first_of_key = join_key_line(queue, record, message.ordinal);
-      if (queue.checkouts.find(message.id) != nullptr) {
-        queue.checkouts.pass(message.id);
-      } else if (erase_key(queue.seen_ahead, message.ordinal)) {
-        queue.returned.edit()[message.ordinal] = true;
-      } else if (is_first_of_key && !queue.retries->contains(message.ordinal)) {
-        state.reserved.emplace(message.ordinal, message.size);
-        state.reserved_bytes += message.size;
-      }
-      return true;
-    });
-    level.cursor = std::max(level.cursor, end);
+  for (const auto& [number, delivered] : *record.delivered)
+    reserve_below(queue, record, end_of_delivered(record, number));
+  for (const Ordinal ordinal : *record.picked) {
+    const auto message = record.messages.find(ordinal);
+    if (!message || queue.passed(ordinal) || queue.is_unavailable(*message) ||
+        queue.seen_ahead->contains(ordinal))
+      continue;
+    state.reserved.emplace(ordinal, message->size);
+    state.reserved_bytes += message->size;
   }
+}
+
+void FailoverHold::reserve_below(DispatchQueue& queue, const QueueRecord& record, Ordinal end) {
+  PerQueue::State& state = queue.hold.state_.edit();
+  LevelCursor& level = queue.level(level_of(end), &record);
+  visit_between(record, level.cursor, end, [&](const Message& message) {
+    const bool is_first_of_key = join_key_line(queue, record, message.ordinal);
+    if (queue.checkouts.find(message.id) != nullptr) {
+      queue.checkouts.pass(message.id);
+    } else if (erase_key(queue.seen_ahead, message.ordinal)) {
+      queue.returned.edit()[message.ordinal] = true;
+    } else if (is_first_of_key && !queue.retries->contains(message.ordinal)) {
+      state.reserved.emplace(message.ordinal, message.size);
+      state.reserved_bytes += message.size;
+    }
+    return true;
+  });
+  level.cursor = std::max(level.cursor, end);
 }
 
 // Lets the queue do whatever the missing sessions allow by now.
@@ -198,6 +210,13 @@ void FailoverHold::update(DispatchQueue& queue) {
   } else if (record != nullptr && !state.delivers && !queue.hold.awaits_claims_ &&
              (!queue.hold.is_on() || may_overtake(queue, *record))) {
     reserve_delivered(queue, *record);
+  } else if (record != nullptr && !admit_from_ && !state.drops && !queue.hold.awaits_claims_ &&
+             record->settings->single_active && !record->stream) {
+    // The hold lasts for the queue's timeout, so its limits must apply to all other messages.
+    state.drops = true;
+    record->messages.for_each_level([&](LevelNumber, const Level& level) {
+      reserve_below(queue, *record, level.mark.redelivered_below);
+    });
   }
   if (queue.hold.is_on()) queue.hold.state_.edit().admits = !admit_from_;
   admission_.resume(queue);

@@ -35,10 +35,19 @@ class FailoverHold {
     }
     bool may_deliver() const { return !is_on() || (state_->delivers && !awaits_claims_); }
     bool may_admit() const { return !is_on() || (state_->admits && !awaits_claims_); }
+    // True if TTLs and length limits may remove the messages that are not reserved.
+    bool may_drop() const { return !is_on() || (state_->drops && !awaits_claims_); }
+    // True if an exclusive consumer is missing, and its timeout has not passed.
+    bool keeps_exclusive_use() const {
+      return state_->is_exclusive && !state_->within_timeout.empty();
+    }
+    void on_consumer() {
+      if (state_->is_exclusive) state_.edit().is_exclusive = false;
+    }
     // True if a missing session may still bring consumers and claim messages.
     bool expects_session() const { return is_on() || !state_->within_timeout.empty(); }
 
-    // Reserved messages lie below their level's cursor, and are neither ready nor checked out.
+    // Reserved messages are neither ready nor checked out.
     bool is_reserved(Ordinal ordinal) const { return state_->reserved.contains(ordinal); }
     const std::map<Ordinal, std::uint32_t>& reserved() const { return state_->reserved; }
     std::uint64_t reserved_bytes() const { return state_->reserved_bytes; }
@@ -54,6 +63,8 @@ class FailoverHold {
       std::uint64_t reserved_bytes = 0;
       bool delivers = false;
       bool admits = false;
+      bool drops = false;
+      bool is_exclusive = false;
     };
     Lazy<State> state_;
     bool awaits_claims_ = false;  // see MoveTable::unclaimed()
@@ -89,6 +100,7 @@ class FailoverHold {
   void await(SessionId session, const QueueRecord& record);
   bool may_overtake(const DispatchQueue& queue, const QueueRecord& record) const;
   void reserve_delivered(DispatchQueue& queue, const QueueRecord& record);
+  static void reserve_below(DispatchQueue& queue, const QueueRecord& record, Ordinal end);
   void update(DispatchQueue& queue);
   void update_all();
   void lapse_unclaimed(BootTime now);

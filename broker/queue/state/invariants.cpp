@@ -124,6 +124,9 @@ std::string broken_in_record(const Machine& machine, const QueueRecord& record) 
   for (auto [ordinal, due] : *record.retries)
     if (!record.messages.find(ordinal))
       return fmt::format("queue {}: ordinal {} is to wait and is not there", record.id, ordinal);
+  for (const Ordinal ordinal : *record.picked)
+    if (!record.messages.find(ordinal))
+      return fmt::format("queue {}: picked ordinal {} does not exist", record.id, ordinal);
   if (!std::is_sorted(record.touched.begin(), record.touched.end()))
     return fmt::format("queue {}: touch bits out of order", record.id);
   if (record.aside_keys->size() > record.aside())

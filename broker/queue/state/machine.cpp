@@ -107,6 +107,7 @@ Outcome Machine::purge(QueueId id, std::span<const MessageId> held, Effects& eff
     ++removed;
     erase_key(record->returns, message.ordinal);
     erase_key(record->retries, message.ordinal);
+    erase_key(record->picked, message.ordinal);
     state_->settlements.release(id, message.id, effects);
     return false;
   });
@@ -208,6 +209,15 @@ void Machine::mark(QueueId id, LevelNumber level, Ordinal below, Effects& effect
     // Messages that earlier leaders delivered remain marked as delivered.
     delivered =
         std::max(below, std::min(delivered, record->messages.mark(level).redelivered_below));
+    return state_->queues.mark_changed(id);
+  }
+  if (change == MarkChange::picked) {
+    if (!record->stream && record->messages.find(below)) record->picked.edit().insert(below);
+    return state_->queues.mark_changed(id);
+  }
+  if (change == MarkChange::exclusive || change == MarkChange::shared) {
+    record->has_exclusive_consumer = change == MarkChange::exclusive;
+    effects.marked.push_back(id);
     return state_->queues.mark_changed(id);
   }
   const bool lowers = change == MarkChange::lower;

@@ -35,6 +35,8 @@ enum Rare : std::uint64_t {
   has_cleaning = 8192,            // feature level 4
   has_open_transactions = 16384,  // feature level 5
   has_offset_resets = 32768,      // feature level 5
+  has_picked = 65536,             // feature level 5
+  is_exclusively_used = 131072,   // feature level 5; nothing follows
 };
 
 void encode_delivered(ByteWriter& out, const std::map<LevelNumber, Ordinal>& delivered) {
@@ -52,6 +54,23 @@ bool decode_delivered(ByteReader& in, std::map<LevelNumber, Ordinal>& delivered)
     delivered[level] = Ordinal(in.varint());
   }
   return in.ok() && count > 0 && delivered.size() == count;
+}
+
+void encode_picked(ByteWriter& out, const absl::btree_set<Ordinal>& picked) {
+  out.varint(picked.size());
+  Ordinal before;
+  for (const Ordinal ordinal : picked)
+    out.varint(ordinal.value - std::exchange(before, ordinal).value);
+}
+
+bool decode_picked(ByteReader& in, absl::btree_set<Ordinal>& picked) {
+  const std::uint64_t count = in.varint();
+  Ordinal ordinal;
+  for (std::uint64_t i = 0; i < count && in.ok(); ++i) {
+    ordinal.value += in.varint();
+    picked.insert(picked.end(), ordinal);
+  }
+  return in.ok() && count > 0 && picked.size() == count;
 }
 
 bool knows_arrivals(const MessageLevels& messages) {
@@ -202,7 +221,8 @@ std::uint64_t QueueRecord::rare() const {
          (aside_keys->empty() ? 0 : has_aside_keys) | (messages.log() != nullptr ? has_log : 0) |
          (producers->empty() ? 0 : has_producers) | (cleaning->empty() ? 0 : has_cleaning) |
          (transactions->empty() ? 0 : has_open_transactions) |
-         (stream && stream->has_recorded_resets() ? has_offset_resets : 0);
+         (stream && stream->has_recorded_resets() ? has_offset_resets : 0) |
+         (picked->empty() ? 0 : has_picked) | (has_exclusive_consumer ? is_exclusively_used : 0);
 }
 
 void QueueRecord::encode_rare(ByteWriter& out) const {
@@ -223,13 +243,14 @@ void QueueRecord::encode_rare(ByteWriter& out) const {
   if (!cleaning->empty()) cleaning->encode(out);
   if (!transactions->empty()) transactions->encode(out);
   if ((rare() & has_offset_resets) != 0) stream->encode_resets(out);
+  if (!picked->empty()) encode_picked(out, *picked);
 }
 
 bool QueueRecord::decode_rare(ByteReader& in) {
   const std::uint64_t there = in.varint();
   if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered | has_restore |
                has_arrivals | has_aside_keys | has_log | has_producers | has_cleaning |
-               has_open_transactions | has_offset_resets) ||
+               has_open_transactions | has_offset_resets | has_picked | is_exclusively_used) ||
       ((there & has_keys) != 0) != bool(keys))
     return false;
   if ((there & has_publishers) != 0) {
@@ -255,6 +276,8 @@ bool QueueRecord::decode_rare(ByteReader& in) {
     if (!stream) return false;
     stream->decode_resets(in);
   }
+  if ((there & has_picked) != 0 && !decode_picked(in, picked.edit())) return false;
+  has_exclusive_consumer = (there & is_exclusively_used) != 0;
   return in.ok();
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -50,12 +51,14 @@ struct QueueRecord {
   bool sealed = false;    // takes no more messages, has no consumers; its catalog entry is going
   bool consumed = false;  // auto_delete: has had a consumer, and goes with its last one
   bool stores_arrivals = false;              // see QueueTable::store_arrivals()
+  bool has_exclusive_consumer = false;       // only with x-consumer-disconnected-timeout
   std::vector<Touch> touched;                // sorted by session
   Lazy<std::map<Ordinal, Returns>> returns;  // where above 0
   // Of those that came back and are to wait: until when. It may be over by now.
   Lazy<std::map<Ordinal, Stamp>> retries;
   // Only with x-consumer-disconnected-timeout: the messages below these were certainly handed out.
   Lazy<std::map<LevelNumber, Ordinal>> delivered;
+  Lazy<absl::btree_set<Ordinal>> picked;  // and so were these, to consumers with a filter
   MessageLevels messages;
   DelayedMessages delayed;
   Lazy<DuplicateWindow> duplicates;

@@ -304,7 +304,7 @@ std::optional<const char*> get_own(const proto::EntryHeader& h, QueueEntry& out)
   if (!own_columns_consistent(h)) return "columns";
   for (int i = 0; i < h.mark_queue_size(); ++i) {
     const std::uint32_t change = h.mark_change_size() == 0 ? 0 : h.mark_change(i);
-    if (h.mark_priority(i) > 255 || change > std::to_underlying(queue::MarkChange::delivered))
+    if (h.mark_priority(i) > 255 || change > std::to_underlying(queue::MarkChange::shared))
       return "marks";
     out.marks.push_back({QueueId(h.mark_queue(i)),
                          queue::LevelNumber(static_cast<std::uint8_t>(h.mark_priority(i))),

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/catalog/consumer_marks_level.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/queue/dispatch/filtered_consumers.h"
 #include "broker/queue_group/leader/filter_matcher.h"
@@ -230,6 +231,8 @@ bool QueueLeader::turn(BootTime now) {
   dispatcher_.tick(now);
   if (reconciler_.snapshot().allows(catalog::exact_marks_level))
     dispatcher_.marks().enable_exact_marks();
+  if (reconciler_.snapshot().allows(catalog::consumer_marks_level))
+    dispatcher_.marks().enable_consumer_marks();
   requests_.serve(now);
   browser_.answer_pages();
   scanner_.turn();
