@@ -34,7 +34,7 @@ bool QueueReplica::on_applied(BootTime now, raft_group::IndexRanges& dead) {
   for (EntryIndex index : applied.queues.dead_entries)
     if (!names(index)) dead.add(index.value);
   if (Observer* observer = setting_.config.observer) observer->on_applied(id_, applied);
-  if (leader_) leader_->on_applied(applied, now);
+  if (leader_) as_leader([&] { leader_->on_applied(applied, now); });
   if (watcher_ != nullptr) watcher_->on_applied(applied);
   if (light_publishers_ != nullptr) find_light_publishers(applied, now);
   return !applied.queues.dead_entries.empty() || !applied.queues.settled.empty();
@@ -72,15 +72,17 @@ raft_group::EntryReader QueueReplica::reader() {
     return [this, asker, damaged, unreadable, decoded = std::move(decoded)] {
       if (asker.expired()) return;
       for (const EntryIndex index : unreadable)
-        leader_->on_unreadable(index);
+        as_leader([&] { leader_->on_unreadable(index); });
       // Contents may be missing after a forced recovery (see Deliveries::lost()), or if a page of a
       // local group is damaged, since no other replica could repair it.
       const bool may_lack =
           is_local(id_) ? damaged : !damaged && !setting_.catalog->layout().former_ids.empty();
       for (const auto& [index, contents] : decoded) {
-        // The entry may have been settled and deleted during the read.
-        CHECK(contents || may_lack || !names(index), "group {}: entry {} is lost", id_, index);
-        leader_->on_contents(index, contents);
+        as_leader([&] {
+          // The entry may have been settled and deleted during the read.
+          CHECK(contents || may_lack || !names(index), "group {}: entry {} is lost", id_, index);
+          leader_->on_contents(index, contents);
+        });
       }
     };
   };
@@ -92,8 +94,16 @@ void QueueReplica::lead(Term term, Stamp begin, BootTime now) {
     group.config.dispatcher.local = true;
     group.config.ack_delay = BootTime(0);  // a local group's entries need no sync
   }
-  leader_ = std::make_shared<QueueLeader>(std::move(group), setting_.catalog, term, begin, now);
-  leader_->reconciler().set_floor(setting_.floor);
+  as_leader([&] {
+    leader_ = std::make_shared<QueueLeader>(std::move(group), setting_.catalog, term, begin, now);
+    leader_->reconciler().set_floor(setting_.floor);
+  });
+}
+
+bool QueueReplica::act(BootTime now) {
+  bool more = false;
+  as_leader([&] { more = leader_->turn(now); });
+  return more;
 }
 
 }  // namespace warren::queue_group

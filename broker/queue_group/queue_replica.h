@@ -44,20 +44,34 @@ class QueueReplica final : public raft_group::Replica {
 
   void lead(Term term, Stamp begin, BootTime now) override;
   bool leads() const override { return leader_ != nullptr; }
-  void end(NodeId hint) override { std::exchange(leader_, nullptr)->end(hint); }
+  void end(NodeId hint) override {
+    as_leader([&] { std::exchange(leader_, nullptr)->end(hint); });
+  }
   void on_message(session::ToHost message, BootTime now) override {
-    leader_->on_message(std::move(message), now);
+    as_leader([&] { leader_->on_message(std::move(message), now); });
   }
-  void on_lost(NodeId node, BootTime now) override { leader_->on_lost(node, now); }
+  void on_lost(NodeId node, BootTime now) override {
+    as_leader([&] { leader_->on_lost(node, now); });
+  }
   void on_absences(const queue::Absences& absences, BootTime now) override {
-    leader_->on_absences(absences, now);
+    as_leader([&] { leader_->on_absences(absences, now); });
   }
-  void begin_handover() override { leader_->begin_handover(); }
+  void begin_handover() override {
+    as_leader([&] { leader_->begin_handover(); });
+  }
   bool is_ready_for_handover() const override { return leader_->is_ready_for_handover(); }
-  void cancel_handover() override { leader_->cancel_handover(); }
-  bool act(BootTime now) override { return leader_->turn(now); }
+  void cancel_handover() override {
+    as_leader([&] { leader_->cancel_handover(); });
+  }
+  bool act(BootTime now) override;
   BootTime next_deadline() const override { return leader_->next_deadline(); }
 
+  // A crash or an exception in `work` counts against this replica's leadership.
+  void as_leader(const auto& work) noexcept {
+    ports_.begin_leader_work();
+    work();
+    ports_.end_leader_work();
+  }
   QueueLeader* leader() const { return leader_.get(); }
   void set_watcher(ReplicaWatcher* watcher) { watcher_ = watcher; }  // null: none
   // Reports those of other nodes from now on. The argument outlives this.

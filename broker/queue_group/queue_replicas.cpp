@@ -35,7 +35,9 @@ void QueueReplicas::set_catalog(std::shared_ptr<const catalog::Snapshot> catalog
                                 const catalog::Effects& effects) {
   setting_.catalog = std::move(catalog);
   for (auto& [id, replica] : replicas_)
-    if (replica->leads()) replica->leader()->reconciler().on_catalog(setting_.catalog, effects);
+    if (replica->leads())
+      replica->as_leader(
+          [&] { replica->leader()->reconciler().on_catalog(setting_.catalog, effects); });
   if (!local_) return;
   Reconciler& local = local_->replica().leader()->reconciler();
   local.set_floor(setting_.catalog->index());  // no other node resolves its batches
@@ -45,7 +47,8 @@ void QueueReplicas::set_catalog(std::shared_ptr<const catalog::Snapshot> catalog
 void QueueReplicas::set_floor(CatalogIndex floor) {
   setting_.floor = floor;
   for (auto& [id, replica] : replicas_)
-    if (replica->leads()) replica->leader()->reconciler().set_floor(floor);
+    if (replica->leads())
+      replica->as_leader([&] { replica->leader()->reconciler().set_floor(floor); });
 }
 
 // The next turn starts with the group after the one that exhausted the budget. The local group has
@@ -58,7 +61,8 @@ bool QueueReplicas::deliver(CameFrom from, BootTime now, std::size_t& left) {
   for (std::size_t i = 0; i < replicas_.size() && left > 0; ++i, ++at) {
     if (at == replicas_.end()) at = replicas_.begin();
     delivered = at->first;
-    if (QueueLeader* leader = at->second->leader()) more |= leader->deliver(from, now, left);
+    if (QueueLeader* leader = at->second->leader())
+      at->second->as_leader([&] { more |= leader->deliver(from, now, left); });
   }
   left = std::min(left, left_locally);
   return more || left == 0;

@@ -122,6 +122,7 @@ void Group::reset(const raft::Entry& entry, BootTime now) {
   if (!is_suspended()) finish_applying(now);
   stop_leading();
   suspension_.end();
+  suspension_.forget_leader_crashes();
   snapshots_.reset(entry.index);
   installing_ = Install::empty_state;
   CHECK(replica_.apply({entry.term, entry.index, raft::EntryKind::no_op, nullptr}).has_value());
@@ -177,6 +178,12 @@ bool Group::waits_for_time() const {
 
 void Group::try_to_lead(Now now) {
   if (!waits_for_time()) return;
+  if (!suspension_.may_lead()) {
+    suspension_.begin({.index = raft::Index(replica_.state().applied().value),
+                       .term = status_.term,
+                       .is_leading = true});
+    return stop_leading();
+  }
   Stamp begin = time_.stamp(now.boot);
   if (!time_.known()) {
     const auto found =
@@ -314,6 +321,7 @@ void Group::continue_handover(BootTime now) {
 
 void Group::tick(BootTime now) {
   suspend_if_damaged();
+  suspension_.tick(now);
   if (const auto time = time_.to_keep(context_.config.boot_id, now))
     context_.store.keep_time(id_, *time);
   if (const raft::Index applied(replica_.state().applied().value);

@@ -130,6 +130,8 @@ class Group final : private Ports {
   BootTime lease_ends() const override { return rounds_.lease_ends(); }
   void send_heartbeats() override { context_.driver.read_index(id_, 0); }
   WallOffset wall_offset() const override { return wall_clocks_.offset(); }
+  void begin_leader_work() override { suspension_.begin_leader_work(); }
+  void end_leader_work() override { suspension_.end_leader_work(); }
 
   // A suspended replica that has the entries of a snapshot keeps its log. After a reset, no
   // entry is applied until the empty state is durable.

@@ -34,6 +34,9 @@ class Ports {
   virtual void send_heartbeats() {}
   // Zero for a group that reads no wall clock.
   virtual WallOffset wall_offset() const { return {}; }
+  // Repeated crashes between these calls suspend the replica.
+  virtual void begin_leader_work() {}
+  virtual void end_leader_work() {}
 };
 
 }  // namespace warren::raft_group

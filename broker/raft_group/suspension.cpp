@@ -21,8 +21,32 @@ void Suspension::forget() {
   if (std::exchange(recorded_, std::nullopt)) records_->erase(group_);
 }
 
+std::uint32_t Suspension::leader_crashes() const {
+  return recorded_ && recorded_->step.is_leading ? recorded_->crashes : 0;
+}
+
+void Suspension::begin_leader_work() {
+  if (leader_depth_++ > 0 || records_ == nullptr) return;
+  leader_failure_ = {group_, {.is_leading = true}, leader_crashes() + 1};
+  records_->on_crash(&leader_failure_);
+}
+
+void Suspension::end_leader_work() {
+  if (--leader_depth_ == 0 && records_ != nullptr) records_->on_crash(nullptr);
+}
+
+void Suspension::forget_leader_crashes() {
+  if (leader_crashes() > 0) forget();
+}
+
+void Suspension::tick(BootTime now) {
+  if (!started_) started_ = now;
+  if (now - *started_ >= leader_crash_memory) forget_leader_crashes();
+}
+
 void Suspension::begin(const Step& step, std::string error) {
-  current_ = is_blocked(step) ? recorded_ : Failure{group_, step};
+  current_ =
+      is_blocked(step) ? recorded_ : Failure{group_, step, step.is_leading ? crash_limit : 0};
   error_ = std::move(error);
 }
 

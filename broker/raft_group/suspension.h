@@ -1,23 +1,26 @@
-// Suspension: decides when a replica stops applying its log, because one entry or snapshot has
-// crashed the process twice. Owned by its Group; pure if the records are.
-// docs/internals/decisions/0061-suspended-replicas.md.
+// Suspension: decides when a replica stops applying its log, because one entry, one snapshot or
+// its work as the leader has crashed the process twice. Owned by its Group; pure if the records
+// are. docs/internals/decisions/0061-suspended-replicas.md.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "broker/base/clock.h"
 #include "broker/base/ids.h"
 #include "raft/types.h"
 
 namespace warren::raft_group {
 
-// Applying an entry, or loading a snapshot.
+// Applying an entry, loading a snapshot, or leading.
 struct Step {
   raft::Index index;
   raft::Term term;
   bool is_snapshot = false;
+  bool is_leading = false;
   bool operator==(const Step&) const = default;
 };
 
@@ -45,6 +48,8 @@ inline constexpr std::string_view reset_marker = "\xfereset";
 class Suspension {
  public:
   static constexpr std::uint32_t crash_limit = 2;
+  // A client may have caused a leader's crashes, so they count only for this long after the start.
+  static constexpr std::chrono::minutes leader_crash_memory{10};
 
   // Without records, no step is ever blocked.
   Suspension(GroupId group, FailureRecords* records);
@@ -63,6 +68,13 @@ class Suspension {
     if (has_succeeded && failure.crashes > 1) forget();
   }
 
+  // A crash between these calls counts against leading. They may be nested.
+  void begin_leader_work();
+  void end_leader_work();
+  bool may_lead() const { return leader_crashes() < crash_limit; }
+  void forget_leader_crashes();
+  void tick(BootTime now);
+
   // `error` is for a step that has failed without a crash.
   void begin(const Step& step, std::string error = {});
   void on_ignored(const raft::Entry& entry);
@@ -70,18 +82,25 @@ class Suspension {
 
   const std::optional<Failure>& current() const { return current_; }
   const std::string& error() const { return error_; }
-  // False once a snapshot that was meant to repair the replica has crashed it too.
-  bool takes_snapshots() const { return !current_ || current_->crashes <= crash_limit; }
+  // False once a snapshot that was meant to repair the replica has crashed it too. Also false
+  // while the repaired replica would be suspended again as soon as it is elected.
+  bool takes_snapshots() const {
+    return !current_ || (current_->crashes <= crash_limit && may_lead());
+  }
 
  private:
   Failure failure_of(const Step& step) const;
   void forget();
+  std::uint32_t leader_crashes() const;
 
   const GroupId group_;
   FailureRecords* const records_;
   std::optional<Failure> recorded_, current_;
   std::string error_;
   raft::Index stored_last_;
+  Failure leader_failure_;
+  std::uint32_t leader_depth_ = 0;
+  std::optional<BootTime> started_;
 };
 
 }  // namespace warren::raft_group

@@ -66,8 +66,15 @@ FailureFile::FailureFile(const std::string& path, std::uint64_t store_id)
                          path, std::generic_category().message(errno));
 }
 
+// An orderly restart is how an operator lets the replicas try to lead again.
 FailureFile::~FailureFile() {
-  if (descriptor_ >= 0) close(descriptor_);
+  if (descriptor_ < 0) return;
+  raft_group::Failure failure;
+  for (GroupId group;
+       pread(descriptor_, &failure, sizeof failure, record_offset(group)) == sizeof failure;
+       ++group.value)
+    if (failure.step.is_leading) write_failure(descriptor_, {group});
+  close(descriptor_);
 }
 
 std::optional<raft_group::Failure> FailureFile::find(GroupId group) const {
