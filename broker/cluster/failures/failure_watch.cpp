@@ -39,17 +39,27 @@ std::string contents_of(GroupId group, const catalog::Snapshot& catalog) {
   return names.empty() ? "no queues" : fmt::to_string(fmt::join(names, ", "));
 }
 
+std::string name_of_step(const raft_group::Step& step) {
+  if (step.is_leading) return "leading the group";
+  return fmt::format("{} log entry {}", step.is_snapshot ? "loading the snapshot at" : "applying",
+                     step.index.value);
+}
+
 std::string describe_suspension(const raft_group::Suspension& suspension,
                                 const catalog::Snapshot& catalog) {
   const raft_group::Failure& failure = *suspension.current();
   return fmt::format(
-      "{}, because {} log entry {} {}; the group has {}{}, and a working replica repairs it if "
-      "there is one. If this lasts, report the bug with the node's log, and install a corrected "
+      "{}, because {} {}; the group has {}{}, and a working replica repairs it if "
+      "there is one{}. If this lasts, report the bug with the node's log, and install a corrected "
       "version. If you cannot wait, {}.",
-      inspect::suspension_alarm_start(failure.group),
-      failure.step.is_snapshot ? "loading the snapshot at" : "applying", failure.step.index.value,
+      inspect::suspension_alarm_start(failure.group), name_of_step(failure.step),
       failure.crashes > 0 ? "keeps crashing the node" : "has failed (" + suspension.error() + ")",
       contents_of(failure.group, catalog), inspect::suspension_advice_start,
+      failure.step.is_leading
+          ? fmt::format(
+                ", {} minutes after the node's start. Restart the node to let it lead again",
+                raft_group::Suspension::leader_crash_memory.count())
+          : "",
       failure.group == catalog_group_id
           ? "run 'warrenctl export_definitions' on this node, and import them into a new cluster"
           : fmt::format(
