@@ -64,7 +64,11 @@ Lane::Lane(runtime::Scheduler& reactor, LaneConfig config, raft_group::GroupStor
       queues_(config_.leader,
               [this](GroupId group, queue_group::Event event) {
                 reactor_.post([this, group, event = std::move(event)]() mutable {
-                  around_.sinks[config_.index]->on_event(group, std::move(event));
+                  const auto work = [&] {
+                    around_.sinks[config_.index]->on_event(group, std::move(event));
+                  };
+                  if (auto* replica = queues_.find(group)) return replica->as_leader(work);
+                  work();
                 });
               }),
       groups_(config_.groups, store, *this, as_owner()),
