@@ -174,6 +174,7 @@ class Catalog {
   std::map<std::pair<NodeId, Incarnation>, std::set<QueueId>> local_queues_;
   std::map<std::string, std::uint64_t, std::less<>> queues_in_;  // vhosts; hidden ones do not count
   QueuePlacer placer_;
+  std::uint64_t hash_weight_ = 0;  // of all consistent-hash exchanges
 };
 
 }  // namespace warren::catalog

@@ -82,6 +82,7 @@ void Catalog::remove_exchanges(Doomed doomed, Effects& effects) {
     const ExchangeRecord* record = tables_.exchanges.find({vhost, name});
     if (record == nullptr) continue;
     if (const QueueId history = record->info->history) remove_hidden_queue(history, effects);
+    hash_weight_ -= record->bindings.weight();
     tables_.exchanges.erase({vhost, name});
     TopicEditor(tables_, effects.arguments_changed).on_exchange_removed(vhost, name);
     while (const BindingInfo* binding = binding_index_.first_from(vhost, name))
@@ -108,6 +109,7 @@ void Catalog::change_routes(const BindingInfo& binding, bool add) {
     changed.bindings.add(route);
   else
     changed.bindings.remove(route);
+  hash_weight_ = hash_weight_ - record->bindings.weight() + changed.bindings.weight();
   tables_.exchanges.put(std::move(changed));
 }
 
