@@ -11,6 +11,7 @@
 #include "broker/catalog/placement.h"
 #include "broker/catalog/topics/epoch_editor.h"
 #include "broker/catalog/topics/topic_editor.h"
+#include "broker/catalog/unanswered_marks.h"
 
 namespace warren::catalog {
 
@@ -182,6 +183,13 @@ void Catalog::end_incarnation(const NodeInfo& node, Effects& effects) {
       CHECK(queue != nullptr, "local queue {} without a record", id);
       remove_queue(*queue, effects);
     }
+  }
+  const ParameterBook parameters = tables_.parameters;
+  for (const ParameterInfo* parameter : parameters.all()) {
+    const auto name = unanswered_queue(*parameter, node.id);
+    if (!name || tables_.level < unanswered_marks_level) continue;
+    if (const QueueInfo* queue = tables_.queues.find(*name)) remove_queue(*queue, effects);
+    tables_.parameters.erase({parameter->vhost, parameter->component, parameter->name});
   }
   ClientIdEditor(tables_).erase_node(node.id);
   effects.incarnations_ended.push_back({node.id, node.incarnation});

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <array>
-#include <functional>
 #include <memory>
 #include <utility>
 #include "broker/catalog/arguments.h"
@@ -99,19 +98,6 @@ Result<void> check_weight(const catalog::Snapshot& catalog, const catalog::Bind&
 void define_for(const Client& client, catalog::Command command, Done<catalog::Outcome> done) {
   auto logged = audited(client.context(), client.actor(), command, std::move(done));
   client.context().definitions().define(std::move(command), std::move(logged));
-}
-
-// Only the answer to its declare makes a generated name known. Without that, no client would ever
-// use or delete the queue. `done` sets `answered` unless the channel has stopped waiting.
-void define_unnamed_queue(Definitions& definitions, const catalog::DeclareQueue& command,
-                          std::shared_ptr<const bool> answered, Done<catalog::Outcome> done) {
-  definitions.define(command, [&definitions, command, answered = std::move(answered),
-                               done = std::move(done)](const Result<catalog::Outcome>& outcome) {
-    done(outcome);
-    if (*answered) return;
-    find_declared_queue(definitions, command,
-                        std::bind_front(discard_unnamed_queue, std::ref(definitions)));
-  });
 }
 
 }  // namespace
