@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/container/flat_set.hpp>
 #include <cstdint>
+#include <map>
 #include <set>
 
 #include "broker/catalog/level_4_features.h"
@@ -76,6 +77,17 @@ std::optional<CommitOptions> atomic_commit_options(const Transaction& transactio
       has_rejecting_queue(transaction, catalog))
     return std::nullopt;
   return CommitOptions{.skips_hosts = true, .window_items = level_3_commit_items};
+}
+
+bool keeps_order_in_phases(const Transaction& transaction) {
+  std::map<QueueId, GroupId> groups;
+  for (const Transaction::Published& one : transaction.published) {
+    if (!one.command.upload) continue;
+    for (const Target& target : one.to.groups)
+      for (const QueueId queue : target.queues)
+        if (groups.try_emplace(queue, target.group).first->second != target.group) return false;
+  }
+  return true;
 }
 
 }  // namespace warren::service

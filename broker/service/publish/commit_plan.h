@@ -19,4 +19,8 @@ constexpr catalog::Level commit_protocol_level{3};
 std::optional<CommitOptions> atomic_commit_options(const Transaction& transaction,
                                                    const catalog::Snapshot& catalog);
 
+// False if a queue has moved between two bodies that were sent ahead. Their publishes name
+// different groups, and only an atomic commit keeps such publishes in order.
+bool keeps_order_in_phases(const Transaction& transaction);
+
 }  // namespace warren::service

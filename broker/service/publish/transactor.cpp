@@ -122,13 +122,16 @@ Result<void> Transactor::commit(const Then<>& then) {
     return transaction_rolled_back(
         "a message that it settles was requeued, and may have gone to another consumer");
   settle_deleted();
+  const auto options = atomic_commit_options(*tx_, client_.context().catalog());
+  if (!options && !keeps_order_in_phases(*tx_))
+    return transaction_rolled_back("one of its queues has moved to another group; repeat it");
   committed_ = sequencer_.wait("tx.commit", [then](const Result<void>& result) {
     if (result) then();
     return result;
   });
   for (const Transaction::Published& one : tx_->published)
     if (one.mandatory && !one.to.found) sender_.give_back(one.whole, {});
-  if (const auto options = atomic_commit_options(*tx_, client_.context().catalog()))
+  if (options)
     commit_atomically(*options);
   else
     commit_publishes();
