@@ -6,6 +6,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <cstdint>
 #include <span>
 #include <utility>
 #include <vector>
@@ -203,7 +204,9 @@ boost::json::object QueueSearch::row_of(const queue::ScannedMessage& message,
   else
     row["state"] = states.at(std::to_underlying(message.state));
   if (message.state == queue::MessageState::delayed) {
-    row["due"] = message.due_wall_ms;
+    // Date libraries cannot represent the longest delays.
+    constexpr std::uint64_t end_of_year_9999_ms = 253'402'300'799'000;
+    row["due"] = std::min(message.due_wall_ms, end_of_year_9999_ms);
     row["delayed_by"] = is_retry ? "retry" : "publisher";
   }
   return row;
