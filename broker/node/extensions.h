@@ -8,6 +8,7 @@
 
 #include "broker/auth/backend.h"
 #include "broker/net/listener.h"
+#include "broker/queue_group/leader/leader_config.h"
 #include "broker/service/reactor_contexts.h"
 #include "raft/types.h"
 
@@ -24,6 +25,7 @@ struct Extensions {
   std::vector<std::shared_ptr<auth::Backend>> auth_backends;  // tried after the catalog's users
   // Runs as a part of applying each log entry, so that a test can inject a bug. May be empty.
   std::function<void(GroupId, const raft::Entry&)> observe_entry{};
+  queue_group::Observer* leader_observer = nullptr;  // likewise for a leader's work
 };
 
 }  // namespace warren

@@ -9,6 +9,7 @@
 #include <ctime>
 #include <exception>
 #include <new>
+#include <variant>
 
 #include "broker/base/check.h"
 #include "broker/config/load.h"
@@ -26,6 +27,17 @@ void fail_on_marked_entry(warren::GroupId, const warren::raft::Entry& entry) {
   if (entry.bytes().contains("inject-kill")) (void)raise(SIGKILL);
   if (entry.bytes().contains("inject-no-memory")) operator delete(operator new(SIZE_MAX / 4));
 }
+
+// Only a leader handles dead letters, and each new leader starts with the same one.
+struct FailOnMarkedDeadLetter final : warren::queue_group::Observer {
+  void on_applied(warren::GroupId, const warren::queue_group::QueueApplied&) override {}
+  void on_sent(warren::GroupId, const warren::session::ToClient&) override {}
+  void on_event(warren::GroupId, const warren::queue_group::Event& event) override {
+    if (const auto* due = std::get_if<warren::queue_group::LettersDue>(&event))
+      for (const auto& letter : due->letters)
+        CHECK(letter.route.queue != "inject-leader-bug");
+  }
+};
 
 }  // namespace
 
@@ -48,7 +60,9 @@ int main(int argc, char** argv, char** environment) try {
   const ClientProtocol protocol{{.endpoints = {{"127.0.0.1", port}}, .log_name = "line"},
                                 line::connection_factory};
   ClusterDefaults defaults(parsed->settings, parsed->report.image_restricts_guest);
-  Node node(defaults, {{protocol}, {std::make_shared<line::SlowBackend>()}, fail_on_marked_entry});
+  FailOnMarkedDeadLetter observer;
+  Node node(defaults,
+            {{protocol}, {std::make_shared<line::SlowBackend>()}, fail_on_marked_entry, &observer});
   const std::atomic<bool> stopping{false};
   if (const Result<void> started = node.start(stopping); !started) {
     std::fputs(started.error().text.c_str(), stderr);
