@@ -26,6 +26,9 @@ struct KeyAtOffset {
   std::uint64_t offset = 0;
   std::size_t hash = 0;
   bool is_tombstone = false;
+  std::size_t value_hash = 0;
+
+  bool operator==(const KeyAtOffset&) const = default;
 };
 
 std::deque<KeyAtOffset> keys_in_batch(std::string_view batch, std::uint64_t offset) {
@@ -34,11 +37,12 @@ std::deque<KeyAtOffset> keys_in_batch(std::string_view batch, std::uint64_t offs
   for (records::kafka::Record record; reader.next(record);)
     if (record.key)
       keys.push_back({offset + record.offset_delta, std::hash<std::string_view>()(*record.key),
-                      !record.value});
+                      !record.value, std::hash<std::string_view>()(record.value.value_or(""))});
   return keys;
 }
 
-// A copied value is unmatched until the source shows its key, at the same offset or a later one.
+// A copied value is unmatched until the source shows its key, at the same offset or a later one. A
+// value of the source that the copy lacks is unmatched until the source replaces it.
 class KeyComparison {
  public:
   KeyComparison(const KafkaPlan& plan, const TopicCopy& topic, const PartitionCopy& partition,
@@ -71,6 +75,15 @@ class KeyComparison {
  private:
   bool is_full() const { return unmatched_.size() >= max_unmatched_keys; }
 
+  // In an open topic, a client's record may have replaced it. Retention may have passed it too.
+  bool is_missing(const KeyAtOffset& key) const {
+    if (key == last_copied_ || !slice_.contains(key.hash)) return false;
+    if (last_copied_ && last_copied_->offset == key.offset) return true;
+    return !key.is_tombstone && !topic_.is_open && key.offset < partition_.copied &&
+           key.offset >= std::max(partition_.start, partition_.destination_start) &&
+           (last_copied_ || !(topic_.settings.retention_ms || topic_.settings.retention_bytes));
+  }
+
   Outcome<> match(CommittedBatches& committed) {
     while (true) {
       const auto next = committed.next();
@@ -79,7 +92,10 @@ class KeyComparison {
       if (!batch) return {};
       for (const KeyAtOffset& key : keys_in_batch(batch->bytes, batch->offset)) {
         if (Outcome<> read = read_copy_below(key.offset + 1); !read || is_full()) return read;
-        unmatched_.erase(key.hash);
+        if (is_missing(key))
+          unmatched_.insert(key.hash);
+        else
+          unmatched_.erase(key.hash);
       }
     }
   }
@@ -96,6 +112,7 @@ class KeyComparison {
       const KeyAtOffset key = keys_.front();
       if (key.offset >= end) break;
       keys_.pop_front();
+      last_copied_ = key;
       if (key.is_tombstone)
         unmatched_.erase(key.hash);
       else if (key.offset >= partition_.start && slice_.contains(key.hash))
@@ -110,6 +127,7 @@ class KeyComparison {
   const KeySlice slice_;
   CopiedRows rows_;
   std::deque<KeyAtOffset> keys_;  // the rest of a row
+  std::optional<KeyAtOffset> last_copied_;
   boost::unordered_flat_set<std::size_t> unmatched_;
 };
 
@@ -132,22 +150,33 @@ Outcome<std::size_t> count_in_slices(const std::function<Outcome<std::size_t>(Ke
   return sum;
 }
 
+Outcome<> compare_keys(KafkaClient& client, const KafkaPlan& plan, TopicCopy& topic,
+                       const PartitionCopy& partition) {
+  const auto count = count_in_slices([&](KeySlice slice) {
+    return KeyComparison(plan, topic, partition, slice).count_unmatched(client);
+  });
+  if (!count)
+    return fault("comparing the keys of partition {} of topic '{}': {}", partition.index,
+                 topic.name, count.error());
+  if (*count == 0) return {};
+  topic.failure =
+      topic.has_outlived_tombstones()
+          ? fmt::format(
+                "Kafka has removed {} keys of partition {} while the copy was behind for longer "
+                "than delete.retention.ms, or has lost or replaced their records",
+                *count, partition.index)
+          : fmt::format("Kafka has lost or replaced the copied records of {} keys of partition {}",
+                        *count, partition.index);
+  topic.failure += ". Delete the topic at the destination";
+  return {};
+}
+
 Outcome<> check_deleted_keys(KafkaClient& client, const KafkaPlan& plan, TopicCopy& topic) {
   const bool is_at_risk = topic.has_outlived_tombstones();
   for (PartitionCopy& partition : topic.partitions) {
-    if (is_at_risk && partition.may_lack_tombstones) {
-      const auto count = count_in_slices([&](KeySlice slice) {
-        return KeyComparison(plan, topic, partition, slice).count_unmatched(client);
-      });
-      if (!count)
-        return fault("comparing the keys of partition {} of topic '{}': {}", partition.index,
-                     topic.name, count.error());
-      if (*count > 0)
-        topic.failure = fmt::format(
-            "Kafka has removed {} keys of partition {} that the copy still has, because the copy "
-            "was behind for longer than delete.retention.ms. Delete the topic at the destination",
-            *count, partition.index);
-    }
+    if (is_at_risk && partition.may_lack_tombstones)
+      if (Outcome<> compared = compare_keys(client, plan, topic, partition); !compared)
+        return compared;
     partition.may_lack_tombstones = false;
   }
   return {};

@@ -1,6 +1,6 @@
-// Finds keys that a compacted partition has lost at the source, but not in its copy. That happens
-// if Kafka removes a tombstone before it was copied, which takes at least delete.retention.ms. The
-// check reads both partitions side by side. Calls block.
+// Finds the keys in which a compacted partition and its copy differ. That happens if Kafka is
+// truncated, or removes a tombstone before it was copied, which takes at least delete.retention.ms.
+// The check reads both partitions side by side. Calls block.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +24,10 @@ struct KeySlice {
 // stopped early and proves nothing, so its slice is halved.
 Outcome<std::size_t> count_in_slices(const std::function<Outcome<std::size_t>(KeySlice)>& compare);
 
-// Checks the partitions that are at risk, and sets the topic's `failure` if one has such keys.
+// Sets the topic's `failure` if the partition has such keys.
+Outcome<> compare_keys(KafkaClient& client, const KafkaPlan& plan, TopicCopy& topic,
+                       const PartitionCopy& partition);
+// Compares the partitions that may have missed a tombstone.
 Outcome<> check_deleted_keys(KafkaClient& client, const KafkaPlan& plan, TopicCopy& topic);
 
 }  // namespace warren::migration

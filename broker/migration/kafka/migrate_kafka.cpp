@@ -27,7 +27,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kafka_round_pause{500};
 constexpr std::chrono::seconds caught_up_pass_time{10}, settings_interval{30},
-    reminder_interval{10};
+    reminder_interval{10}, dry_run_group_wait{3};
 
 bool is_ahead_of_source(const PartitionCopy& one) {
   return one.copied > std::max(one.end, one.stable_end);
@@ -64,12 +64,16 @@ class KafkaMigration {
       return fault("{}. Check the address, the login, and whether the listener needs kafkas://",
                    found.error());
     if (const auto status = destination_.status(); !status) return std::unexpected(status.error());
-    const Outcome<bool> fits = with_retries([this]() -> Outcome<bool> {
+    const Clock::time_point groups_deadline =
+        Clock::now() + std::min<Clock::duration>(plan_.retry_time, dry_run_group_wait);
+    const Outcome<bool> fits = with_retries([&]() -> Outcome<bool> {
       if (const Outcome<> read = survey_topics(client_, plan_, topics_); !read)
         return std::unexpected(read.error());
       if (const auto read = read_groups(); !read) {
-        if (plan_.is_dry_run) return std::unexpected(read.error());
-        findings_.note(fmt::format("The plan lacks the groups: {}.", read.error()));
+        if (plan_.is_dry_run && Clock::now() + kafka_round_pause < groups_deadline)
+          return std::unexpected(read.error());
+        const std::string text = fmt::format("The plan lacks the groups: {}.", read.error());
+        plan_.is_dry_run ? findings_.add_problem(text) : findings_.note(text);
       }
       return show_kafka_plan(plan_, client_, topics_, groups_, findings_);
     });
@@ -185,14 +189,16 @@ class KafkaMigration {
 
   // The destination remembers a truncation, because Kafka may delete the evidence.
   Outcome<> check_truncation(TopicCopy& topic, PartitionCopy& one) {
-    Outcome<bool> is_truncated = is_ahead_of_source(one);
-    if (!*is_truncated && one.may_have_diverged) {
+    Outcome<Tail> tail = is_ahead_of_source(one) ? Tail::other : Tail::same;
+    if (*tail == Tail::same && one.may_have_diverged) {
       if (!plan_.report({})) return fault("it was interrupted");
-      is_truncated = has_other_tail(client_, plan_, topic, one);
+      tail = compare_tail(client_, plan_, topic, one);
     }
-    if (!is_truncated) return without_value(is_truncated);
-    one.may_have_diverged = *is_truncated;
-    if (!*is_truncated) return {};
+    if (!tail) return without_value(tail);
+    if (*tail == Tail::compacted)
+      if (Outcome<> compared = compare_keys(client_, plan_, topic, one); !compared) return compared;
+    one.may_have_diverged = *tail == Tail::other;
+    if (*tail != Tail::other) return {};
     topic.has_diverged = true;
     if (const auto stored = destination_.define(topic, false); !stored)
       return without_value(stored);

@@ -55,22 +55,27 @@ Outcome<RecordHashes> last_copied_batch(const KafkaPlan& plan, const PartitionCo
 
 }  // namespace
 
-Outcome<bool> has_other_tail(KafkaClient& client, const KafkaPlan& plan, const TopicCopy& topic,
-                             const PartitionCopy& partition) {
+Outcome<Tail> compare_tail(KafkaClient& client, const KafkaPlan& plan, const TopicCopy& topic,
+                           const PartitionCopy& partition) {
   const Outcome<RecordHashes> copy = last_copied_batch(plan, partition);
   if (!copy) return std::unexpected(copy.error());
-  if (copy->empty()) return false;
+  const std::uint64_t start = std::max(partition.start, partition.destination_start);
+  if (start >= partition.copied) return Tail::same;
+  if (copy->empty() && topic.settings.compacts) return Tail::compacted;
   // Warren's cleaner removes the last record only as a tombstone, or for a client's later record.
   const bool keeps_last = !topic.is_open && !topic.has_outlived_tombstones();
   std::size_t matched = 0;
+  bool has_last = false;
   const auto differs = [&](const RecordHashes::value_type& record) {
     const auto copied = copy->find(record.first);
     if (copied == copy->end())
       return !topic.settings.compacts || (keeps_last && record.first > copy->rbegin()->first);
     ++matched;
+    has_last |= record.first == copy->rbegin()->first;
     return copied->second != record.second;
   };
-  for (std::uint64_t offset = copy->begin()->first; offset < partition.copied;) {
+  for (std::uint64_t offset = copy->empty() ? start : copy->begin()->first;
+       offset < partition.copied;) {
     const auto fetched = fetch_partition(client, topic, partition, offset);
     if (!fetched) return std::unexpected(fetched.error());
     CommittedBatches committed(*fetched, offset);
@@ -80,12 +85,13 @@ Outcome<bool> has_other_tail(KafkaClient& client, const KafkaPlan& plan, const T
       const std::optional<CopiedBatch>& batch = *next;
       if (!batch) break;
       if (std::ranges::any_of(hashes_in_batch(batch->bytes, batch->offset, partition), differs))
-        return true;
+        return Tail::other;
     }
     if (committed.position() == offset) return fault("Kafka returns nothing at offset {}", offset);
     offset = committed.position();
   }
-  return !topic.settings.compacts && matched < copy->size();
+  if (topic.settings.compacts) return has_last ? Tail::same : Tail::compacted;
+  return matched < copy->size() ? Tail::other : Tail::same;
 }
 
 }  // namespace warren::migration

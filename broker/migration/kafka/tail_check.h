@@ -3,14 +3,22 @@
 // block.
 #pragma once
 
+#include <cstdint>
+
 #include "broker/migration/kafka/client/kafka_client.h"
 #include "broker/migration/kafka/kafka_plan.h"
 #include "broker/migration/kafka/topic_copy.h"
 
 namespace warren::migration {
 
+enum class Tail : std::uint8_t {
+  same,
+  other,
+  compacted,  // the last record is gone, so only compare_keys() can tell
+};
+
 // REQUIRES: the partition is not shorter than its copy.
-Outcome<bool> has_other_tail(KafkaClient& client, const KafkaPlan& plan, const TopicCopy& topic,
-                             const PartitionCopy& partition);
+Outcome<Tail> compare_tail(KafkaClient& client, const KafkaPlan& plan, const TopicCopy& topic,
+                           const PartitionCopy& partition);
 
 }  // namespace warren::migration
