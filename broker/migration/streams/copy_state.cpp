@@ -44,6 +44,7 @@ json::object CopyState::to_json() const {
                      {"has_rows", has_rows},
                      {"has_others", has_others},
                      {"read_back", read_back}};
+  if (!groups.empty()) saved["groups"] = copied_offsets_json(groups);
   if (displaced_from) saved["displaced_from"] = *displaced_from;
   return saved;
 }
@@ -55,6 +56,7 @@ CopyState CopyState::of(const json::value& saved) {
                   .offsets = copied_offsets_of(member(saved, "offsets")),
                   .tags = copied_offsets_of(member(saved, "tags")),
                   .shift = count_at(saved, "shift").value_or(0),
+                  .groups = copied_offsets_of(member(saved, "groups")),
                   .has_rows = flag_at(saved, "has_rows"),
                   .has_others = flag_at(saved, "has_others"),
                   .displaced_from = count_at(saved, "displaced_from"),

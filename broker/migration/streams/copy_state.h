@@ -28,6 +28,7 @@ struct CopyState {
 
   // For a Warren.
   std::uint64_t shift = 0;  // is added to each offset
+  CopiedOffsets groups;     // of Kafka's groups
   bool has_rows = false;
   bool has_others = false;                      // it had other records before the first copied one
   std::optional<std::uint64_t> displaced_from;  // the first record that has not kept its offset

@@ -63,6 +63,9 @@ Outcome<> StreamCopy::try_pass(const std::function<bool(std::uint64_t)>& keep_go
         "parameter at the destination",
         *source_end, from);
   if (Outcome<> ended = end(*source_end); !ended) return ended;
+  if (!has_start_ && extent.first > 0 && extent.first <= job_.position.next)
+    if (Outcome<> kept = sink_->keep_start(extent.first); !kept) return kept;
+  has_start_ = job_.position.next > 0;
   if (job_.position.gap_size > 0 && job_.position.gap_end > extent.first)
     job_.report_omission(
         "an earlier run read it over AMQP, and may have missed compressed batches. To copy it "

@@ -58,6 +58,8 @@ class StreamCopy {
   const std::unique_ptr<StreamSink> sink_;
   Outcome<Tracking> tracking_;  // of this pass
   std::uint64_t copied_ = 0;
+  // After the cutover, the source's deletions must not reach a copy that clients use.
+  bool has_start_ = job_.position.next > 0 && job_.is_cut_over();
 };
 
 }  // namespace warren::migration

@@ -56,6 +56,8 @@ class StreamSink {
   virtual Outcome<> add(const Row& row) = 0;
   // Waits until all rows are stored. `source_end` is 0 if it is not known.
   virtual Outcome<> finish(std::uint64_t source_end) = 0;
+  // After finish(): the source has deleted its records below `first`.
+  virtual Outcome<> keep_start(std::uint64_t /*first*/) { return {}; }
 
   // See OffsetMap::translate().
   virtual std::optional<std::uint64_t> translate(std::uint64_t next) const = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "broker/migration/streams/group_offsets.h"
 #include "broker/migration/streams/rabbitmq_sink.h"
 #include "broker/migration/streams/rabbitmq_source.h"
 #include "broker/migration/streams/warren_sink.h"
@@ -247,8 +248,23 @@ void StreamTransfer::copy(const std::vector<Queue>& queues, Verify verify, Round
     if (verify == Verify::no) result.missed += pass.found - std::min(pass.found, pass.copied);
     result.discrepancies[{queue.vhost, queue.name}] = *std::move(pass.discrepancy);
   }
-  options_.keep_going(0);
+  if (options_.keep_going(0)) copy_groups(queues, result);
   disconnect();
+}
+
+void StreamTransfer::copy_groups(const std::vector<Queue>& queues, RoundResult& result) const {
+  if (queues.empty() || !abilities_ || !abilities_->source_has_log ||
+      !abilities_->destination_has_log)
+    return;
+  GroupOffsetsJob job{options_.source.api, options_.destination.api, queues.front().vhost};
+  // A copy without an id has failed before it began, and has a discrepancy.
+  for (const Queue& queue : queues)
+    if (is_direct(queue) && copy_of(queue)->job().position.copy.id != 0)
+      job.streams[queue.name] = &copy_of(queue)->job();
+  job.on_failed = [&](const std::string& stream, const std::string& reason) {
+    result.discrepancies.try_emplace({job.vhost, stream}, Discrepancy{reason});
+  };
+  copy_group_offsets(job);
 }
 
 void StreamTransfer::disconnect() {

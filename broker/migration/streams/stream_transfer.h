@@ -68,6 +68,7 @@ class StreamTransfer {
   void plan_into_rabbitmq(const Queue& stream);
   void add_copy(const Queue& stream, StreamCopy::Ends ends);
   void report(const Queue& stream, const std::string& text) const;
+  void copy_groups(const std::vector<Queue>& queues, RoundResult& result) const;
   void check_lost_tracking(const Queue& stream) const;
 
   const Options options_;

@@ -4,6 +4,8 @@
 #include <random>
 
 #include "broker/migration/streams/warren_source.h"
+#include "broker/queue/backup/saved_state.h"
+#include "broker/queue/part_id.h"
 
 namespace warren::migration {
 
@@ -180,6 +182,22 @@ Outcome<> WarrenSink::finish(std::uint64_t source_end) {
   Outcome<> done = flush();
   if (done && source_end > job_.position.next) done = keep_end(source_end);
   return done ? job_.save() : done;
+}
+
+// The start of an empty or compacted topic does not follow from its rows. Restored bounds are
+// ignored if a row ends below them.
+Outcome<> WarrenSink::keep_start(std::uint64_t first) {
+  if (!copy().has_rows || copy().has_others || copy().is_mixed || copy().shift > 0) return {};
+  ByteWriter bounds, request;
+  bounds.varint(first);
+  bounds.varint(first);
+  const queue::SavedState state{.part = queue::stream_bounds_part_id,
+                                .queue = QueueId(1),  // any id says that it belongs to a queue
+                                .vhost = job_.stream.vhost,
+                                .queue_name = job_.stream.name,
+                                .bytes = bounds.str()};
+  state.encode(request);
+  return without_value(api_.exchange("POST", "warren/backup/state", request.take()));
 }
 
 // RabbitMQ lets a client store an offset that the stream has not reached.

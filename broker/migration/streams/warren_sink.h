@@ -17,6 +17,7 @@ class WarrenSink final : public StreamSink {
   Outcome<> open(const NamedNumbers& writers) override;
   Outcome<> add(const Row& row) override;
   Outcome<> finish(std::uint64_t source_end) override;
+  Outcome<> keep_start(std::uint64_t first) override;
   std::optional<std::uint64_t> translate(std::uint64_t next) const override;
   Outcome<NamedNumbers> read_offsets(const CopiedOffsets& names) override;
   Outcome<> store_offsets(const NamedNumbers& offsets) override;

@@ -227,7 +227,8 @@ awaitable<Response> open_copied_topic(Context& context, Request request) {
   co_return co_await answer_change(context, request, std::move(command));
 }
 
-// In a topic that is open, the group may have gone on consuming, so its offset is never lowered.
+// In a topic that is open, the group may have gone on consuming, so its offset is lowered only if
+// it is still the one that was copied before, which the row gives as "replaces".
 std::expected<std::vector<kafka::CommittedOffset>, Response> offsets_to_copy(
     const catalog::Snapshot& catalog, const kafka::GroupDescription& group,
     const json::array& rows) {
@@ -247,7 +248,10 @@ std::expected<std::vector<kafka::CommittedOffset>, Response> offsets_to_copy(
     one.partition = static_cast<std::int32_t>(partition);
     one.stream = topic->partition(partition)->id;
     const kafka::CommittedOffset* old = stored[one.stream];
-    if (old == nullptr || old->offset < one.offset || catalog::is_being_copied(topic->definition()))
+    const auto replaces = json_util::count_at(row, "replaces");
+    if (old == nullptr || old->offset < one.offset ||
+        (replaces && std::cmp_equal(*replaces, old->offset)) ||
+        catalog::is_being_copied(topic->definition()))
       offsets.push_back(std::move(one));
   }
   return offsets;
