@@ -1,6 +1,7 @@
 #include "broker/catalog/topics/guarded_topics.h"
 
 #include <algorithm>
+#include <cstddef>
 
 #include "broker/catalog/arguments.h"
 
@@ -14,6 +15,13 @@ std::optional<Topic> guarded_topic(const Snapshot& catalog, std::string_view vho
   const Argument* mark = find_argument(info->arguments, guarded_topic_argument);
   if (mark == nullptr || mark->value != "true") return std::nullopt;
   return Topic(catalog, *record);
+}
+
+std::optional<std::string_view> name_before_number(std::string_view name) {
+  const std::size_t last = name.find_last_not_of("0123456789");
+  if (last == std::string_view::npos || last + 1 == name.size() || name[last] != '-')
+    return std::nullopt;
+  return name.substr(0, last);
 }
 
 std::vector<const QueueInfo*> deleted_with_super_stream(const Snapshot& catalog,

@@ -19,6 +19,9 @@ inline constexpr std::string_view guarded_topic_argument = "x-kafka-topic";
 std::optional<Topic> guarded_topic(const Snapshot& catalog, std::string_view vhost,
                                    std::string_view exchange);
 
+// For a name like that of a partition, such as `orders-2024`, the part before the number.
+std::optional<std::string_view> name_before_number(std::string_view name);
+
 // The queues that are deleted with a super stream, each once. These are the partitions of a guarded
 // topic, and otherwise those of `bound` that belong to no guarded topic.
 std::vector<const QueueInfo*> deleted_with_super_stream(const Snapshot& catalog,

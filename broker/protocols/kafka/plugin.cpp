@@ -6,6 +6,7 @@
 #include "broker/config/auth/auth_checks.h"
 #include "broker/config/plugins/plugin_listeners.h"
 #include "broker/protocols/kafka/connection/connection.h"
+#include "broker/protocols/kafka/handlers/topics/earlier_routes.h"
 
 namespace warren::kafka {
 
@@ -38,6 +39,7 @@ net::ConnectionFactory make_factory(const protocols::PluginContext& node) {
   front_end.handshake_timeout = settings.kafka_login_timeout;
   front_end.initial_frame_max = node.login_frame_max();
   front_end.accepts_tokens = config::uses_backend(settings.auth, config::BackendKind::oauth2);
+  front_end.has_external_users = has_external_users(settings.auth);
   if (settings.kafka_allow_anonymous)
     front_end.anonymous =
         node.anonymous_credentials(settings.kafka_default_user, settings.kafka_default_pass);

@@ -30,6 +30,7 @@ struct Settings : protocols::ConnectionSettings, config::KafkaSettings {
   std::optional<auth::Credentials> anonymous;  // for clients without SASL; unset: they are refused
   std::optional<auth::SaslMechanism> certificate_login;  // for TLS clients without SASL
   bool accepts_tokens = false;                           // OAUTHBEARER is offered
+  bool has_external_users = false;
 
   // Consecutive Produce requests of a connection that may be unanswered, and their bytes. Clients
   // with idempotence send at most five.

@@ -11,6 +11,7 @@
 #include "broker/catalog/names.h"
 #include "broker/catalog/policy/order_argument.h"
 #include "broker/catalog/policy/queue_settings.h"
+#include "broker/catalog/topics/guarded_topics.h"
 #include "broker/service/audit/actions.h"
 #include "broker/service/audit/audit_log.h"
 #include "broker/service/names.h"
@@ -155,7 +156,14 @@ Result<void> Topology::may_pass_on(Resource resource, std::string_view name,
                                    std::optional<std::string_view> exchange) {
   if (!exchange) return {};
   if (auto allowed = client_.login().may(Access::read, resource, name); !allowed) return allowed;
-  return client_.login().may(Access::write, Resource::exchange, *exchange);
+  Result<void> allowed = client_.login().may(Access::write, Resource::exchange, *exchange);
+  // The permission for the topic `orders` also matches `orders-2024`, which may become a topic.
+  const catalog::Snapshot& current = client_.context().catalog();
+  const auto other = catalog::name_before_number(*exchange);
+  if (!allowed || !other || current.exchange(vhost(), *exchange) != nullptr ||
+      !catalog::guarded_topic(current, vhost(), *other))
+    return allowed;
+  return client_.login().may(Access::write, Resource::queue, catalog::partition_name(*exchange, 0));
 }
 
 Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::string& name,

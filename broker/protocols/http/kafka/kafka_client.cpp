@@ -13,6 +13,7 @@
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/service_client.h"
 #include "broker/protocols/http/visibility.h"
+#include "broker/protocols/kafka/handlers/topics/earlier_routes.h"
 #include "broker/service/reactor_context.h"
 
 namespace warren::http {
@@ -27,6 +28,7 @@ std::expected<std::unique_ptr<KafkaClient>, Response> KafkaClient::open(Context&
                     "all nodes have this version"));
   std::unique_ptr<KafkaClient> client(new KafkaClient(*service, request));
   static_cast<config::KafkaSettings&>(client->settings_) = context.settings;
+  client->settings_.has_external_users = kafka::has_external_users(context.settings.auth);
   const auto entered = client->client_.login().enter_as_operator(request.user, request.at("vhost"));
   if (!entered) return std::unexpected(client_refusal(entered.error()));
   return client;

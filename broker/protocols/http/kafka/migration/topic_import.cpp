@@ -29,7 +29,7 @@ class TopicImporter {
         wanted_(wanted),
         defaults_{catalog::write_quorum(catalog),
                   std::min<std::uint64_t>(node.kafka_max_request_size, node.max_message_size)},
-        planner_(catalog, wanted.vhost, node, defaults_),
+        planner_(catalog, wanted.vhost, node, defaults_, kafka::has_external_users(node.auth)),
         now_ms_(now_ms) {}
 
   Step create() {

@@ -109,12 +109,13 @@ catalog::TopicDefaults topic_defaults(const ConnectionContext& context) {
 
 TopicPlanner::TopicPlanner(const catalog::Snapshot& catalog, const std::string& vhost,
                            const config::KafkaSettings& settings,
-                           const catalog::TopicDefaults& defaults)
+                           const catalog::TopicDefaults& defaults, bool has_external_users)
     : catalog_(catalog),
       vhost_(vhost),
       settings_(settings),
       defaults_(defaults),
-      replication_factor_(catalog::replication_factor(catalog)) {
+      replication_factor_(catalog::replication_factor(catalog)),
+      earlier_routes_(catalog, vhost, has_external_users) {
   if (catalog.limit(catalog::LimitOf::vhost, vhost, "max-queues"))
     catalog.visit_queues(
         [&](const catalog::QueueInfo& queue) { queues_ += queue.vhost == vhost ? 1 : 0; });
@@ -231,6 +232,8 @@ auto TopicPlanner::creation(const CreateTopicsRequest::Topic& wanted)
     return std::unexpected(counted.error());
   if (auto room = catalog::check_room(catalog_, command, queues_); !room)
     return std::unexpected(topic_error_of(room.error()));
+  if (auto safe = earlier_routes_.check(command); !safe)
+    return std::unexpected(topic_error_of(safe.error()));
   queues_ += command.partitions;
   return command;
 }

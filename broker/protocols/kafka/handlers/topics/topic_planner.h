@@ -14,6 +14,7 @@
 #include "broker/catalog/topics/topic_description.h"
 #include "broker/protocols/kafka/codec/messages/cluster_tools.h"
 #include "broker/protocols/kafka/codec/messages/topic_admin.h"
+#include "broker/protocols/kafka/handlers/topics/earlier_routes.h"
 #include "broker/protocols/kafka/handlers/topics/topic_access.h"
 
 namespace warren::kafka {
@@ -45,10 +46,11 @@ class TopicPlanner {
 
   // The arguments outlive the planner.
   TopicPlanner(const catalog::Snapshot& catalog, const std::string& vhost,
-               const config::KafkaSettings& settings, const catalog::TopicDefaults& defaults);
+               const config::KafkaSettings& settings, const catalog::TopicDefaults& defaults,
+               bool has_external_users);
   explicit TopicPlanner(const ConnectionContext& context)
-      : TopicPlanner(context.catalog(), context.vhost(), context.settings,
-                     topic_defaults(context)) {}
+      : TopicPlanner(context.catalog(), context.vhost(), context.settings, topic_defaults(context),
+                     context.settings.has_external_users) {}
 
   void create(const CreateTopicsRequest::Topic& wanted);
   void extend(const CreatePartitionsRequest::Topic& wanted);
@@ -89,6 +91,7 @@ class TopicPlanner {
   const std::uint32_t replication_factor_;
   std::uint64_t queues_ = 0;  // of the vhost, if it has a limit
   std::uint32_t new_partitions_ = 0;
+  EarlierRoutes earlier_routes_;
   TopicPlan plan_;
 };
 

@@ -1,0 +1,75 @@
+#include "broker/protocols/kafka/handlers/topics/earlier_routes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "broker/base/pattern.h"
+#include "broker/catalog/arguments.h"
+#include "broker/catalog/topics/guarded_topics.h"
+#include "broker/config/auth/auth_checks.h"
+
+namespace warren::kafka {
+
+namespace {
+
+bool allows_only_name(const Pattern& write, const catalog::CreateTopic& topic) {
+  if (write.finds_all() || !write.found_in(topic.name)) return false;
+  for (std::uint32_t number = 0; number < topic.partitions; ++number)
+    if (!write.found_in(catalog::partition_name(topic.name, number))) return true;
+  return false;
+}
+
+}  // namespace
+
+bool has_external_users(const config::AuthSettings& settings) {
+  using enum config::BackendKind;
+  return config::uses_backend(settings, ldap) || config::uses_backend(settings, http) ||
+         config::uses_backend(settings, oauth2);
+}
+
+Result<void> EarlierRoutes::check(const catalog::CreateTopic& topic) {
+  if (!catalog_.allows(catalog::guarded_topics_level)) return {};
+  if (routes_ && !routes_->contains(topic.name)) return {};
+  std::vector<Pattern> outsiders;  // their configure patterns
+  catalog_.for_each_permission([&](const catalog::PermissionInfo& user) {
+    if (user.vhost == vhost_ && !user.configure.empty() && !user.write.empty() &&
+        allows_only_name(Pattern::compile_or_nothing(user.write), topic))
+      outsiders.push_back(Pattern::compile_or_nothing(user.configure));
+  });
+  // External permissions cannot be listed. Those for another topic match only such a name.
+  const bool is_unverifiable = has_external_users_ && catalog::name_before_number(topic.name);
+  // Reading all queues is too slow for each single topic, and reading all permissions for many.
+  if (!std::exchange(has_checked_, true) && outsiders.empty() && !is_unverifiable) return {};
+  if (!routes_) routes_ = find_all();
+  for (const Source& source : (*routes_)[topic.name])
+    if (is_unverifiable || std::ranges::any_of(outsiders, [&](const Pattern& configure) {
+          return configure.found_in(source.name);
+        }))
+      return fail(
+          ReplyCode::precondition_failed,
+          fmt::format("{0} '{1}' would route into topic '{2}', and may belong to a user who "
+                      "may not write to its partitions: delete the {0}, and declare it "
+                      "again after the topic",
+                      source.kind, source.name, topic.name));
+  return {};
+}
+
+// Policies are left out, because setting one needs no permission on an exchange.
+auto EarlierRoutes::find_all() const -> ByTarget {
+  ByTarget routes;
+  const auto add = [&](std::string_view kind, const auto& source, std::string_view argument) {
+    if (source.vhost != vhost_) return;
+    if (const catalog::Argument* target = catalog::find_argument(source.arguments, argument))
+      routes[target->value].push_back({kind, source.name});
+  };
+  catalog_.for_each_exchange(
+      [&](const catalog::ExchangeInfo& one) { add("exchange", one, "alternate-exchange"); });
+  catalog_.visit_queues(
+      [&](const catalog::QueueInfo& one) { add("queue", one, "x-dead-letter-exchange"); });
+  return routes;
+}
+
+}  // namespace warren::kafka
