@@ -307,20 +307,28 @@ bool read_topics(ByteReader& in, ReadArchive& archive, Tables& tables) {
 
 void write_epochs(ByteWriter& out, const EpochTable& epochs) {
   out.varint(epochs.latest);
+  out.varint(epochs.highest);
   write_map(out, epochs.streams);
   write_map(out, epochs.truncations);
   write_map(out, epochs.locks);
+  write_map(out, epochs.deleted);
+  write_map(out, epochs.deleted_earlier);
 }
 
 bool read_epochs(ByteReader& in, ReadArchive& archive, Tables& tables) {
   EpochTable& epochs = tables.topics.epochs;
-  archive(epochs.latest);
-  bool valid = epochs.latest <= INT32_MAX;
+  archive(epochs.latest, epochs.highest);
+  bool valid = epochs.latest <= epochs.highest && epochs.highest <= INT32_MAX;
   read_items<StreamEpochs>(in, archive, valid, [&](const StreamEpochs& stream) {
     return EpochEditor(tables).restore(stream);
   });
   read_items<Truncation>(in, archive, valid, putting_into(epochs.truncations));
   read_items<RestoreLock>(in, archive, valid, putting_into(epochs.locks));
+  for (auto* names : {&epochs.deleted, &epochs.deleted_earlier})
+    read_items<DeletedStream>(in, archive, valid, [&](const DeletedStream& stream) {
+      names->put(stream);
+      return stream.next_epoch <= epochs.highest;
+    });
   return valid;
 }
 
@@ -331,22 +339,22 @@ std::string encode(const Tables& tables) {
     if (exchange.history) with_history.push_back(&exchange);
   });
   ByteWriter out;
-  const std::uint8_t version = stores_scram_keys(tables)          ? scram_version
-                               : tables.topics.epochs.latest != 0 ? epochs_version
-                               : !tables.topics.by_name.empty()   ? topics_version
-                               : !tables.moves.empty()            ? moves_version
-                               : !tables.pauses.empty()           ? pauses_version
-                               : stores_hash_ids(tables)          ? hash_ids_version
-                               : !tables.client_ids.empty()       ? client_ids_version
-                               : !tables.mqtt_fences.empty()      ? fences_version
-                               : stores_spread(tables)            ? spread_version
-                               : stores_ids(tables)               ? ids_version
-                               : has_metadata(tables)             ? metadata_version
-                               : tables.level > released_level    ? layout_version
-                               : tables.tracing                   ? tracing_version
-                               : has_policies(tables)             ? policies_version
-                               : with_history.empty()             ? plain_version
-                                                                  : histories_version;
+  const std::uint8_t version = stores_scram_keys(tables)           ? scram_version
+                               : tables.topics.epochs.highest != 0 ? epochs_version
+                               : !tables.topics.by_name.empty()    ? topics_version
+                               : !tables.moves.empty()             ? moves_version
+                               : !tables.pauses.empty()            ? pauses_version
+                               : stores_hash_ids(tables)           ? hash_ids_version
+                               : !tables.client_ids.empty()        ? client_ids_version
+                               : !tables.mqtt_fences.empty()       ? fences_version
+                               : stores_spread(tables)             ? spread_version
+                               : stores_ids(tables)                ? ids_version
+                               : has_metadata(tables)              ? metadata_version
+                               : tables.level > released_level     ? layout_version
+                               : tables.tracing                    ? tracing_version
+                               : has_policies(tables)              ? policies_version
+                               : with_history.empty()              ? plain_version
+                                                                   : histories_version;
   out.u8(version);
   WriteArchive archive(out);
   scalars(archive, tables);

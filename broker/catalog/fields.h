@@ -238,6 +238,9 @@ void fields(auto& a, Is<EpochStart> auto& v) {
 void fields(auto& a, Is<StreamEpochs> auto& v) {
   a(v.stream, v.starts);
 }
+void fields(auto& a, Is<DeletedStream> auto& v) {
+  a(v.name_hash, v.next_epoch);
+}
 void fields(auto& a, Is<Truncation> auto& v) {
   a(v.stream, v.time);
 }

@@ -26,7 +26,7 @@ void Catalog::add_queue(std::shared_ptr<const QueueInfo> queue) {
   ++queues_in_[queue->vhost];
   if (is_stream(queue->arguments)) {
     tables_.topics.streams.put(StreamPlace{queue->id});
-    EpochEditor(tables_).on_stream_added(queue->id);
+    EpochEditor(tables_).on_stream_added(*queue);
   }
   if (auto filter = SubscriptionFilter::of(*queue))
     tables_.subscription_filters.put(*std::move(filter));
@@ -56,7 +56,7 @@ void Catalog::remove_queue(const QueueInfo& queue, Effects& effects) {
   tables_.subscription_filters.erase(kept->id);
   tables_.pauses.erase(kept->id);
   tables_.moves.erase(kept->id);
-  EpochEditor(tables_).on_queue_removed(kept->id);
+  EpochEditor(tables_).on_queue_removed(*kept);
   TopicEditor(tables_, effects.arguments_changed).on_queue_removed(*kept);
   effects.queues_gone.push_back({kept->id, kept->group});
   end_shared_subscriptions(*kept, effects);

@@ -1,11 +1,13 @@
 #include "broker/catalog/topics/epoch_editor.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <span>
 #include <utility>
 #include <vector>
 
 #include "broker/catalog/topics/leader_epochs.h"
+#include "broker/routing/stable_hash.h"
 
 namespace warren::catalog {
 
@@ -13,6 +15,11 @@ namespace {
 
 // A clock that is far ahead leaves room for later epochs.
 constexpr std::uint64_t highest_timed_epoch = INT32_MAX - (1u << 24);
+constexpr std::size_t remembered_deleted_streams = 10'000;
+
+std::uint64_t stream_name_hash(const QueueInfo& stream) {
+  return routing::stable_hash(stream.name, routing::stable_hash(stream.vhost));
+}
 
 // A start replaces the earlier ones that are not below it, so any input gives a valid result.
 std::vector<EpochStart> with_start(std::span<const EpochStart> earlier, EpochStart last) {
@@ -65,21 +72,28 @@ void EpochEditor::unlock_super_stream_of(QueueId stream) {
       epochs_.locks.erase({vhost, topic->name});
 }
 
-// Clients may remember the epoch of an earlier stream with its name.
-void EpochEditor::on_stream_added(QueueId stream) {
-  if (epochs_.latest != 0) epochs_.streams.put(StreamEpochs{stream, {{epochs_.latest, {}}}});
+// Clients may remember the epoch of an earlier stream with its name. A higher one sends them back
+// to the start.
+void EpochEditor::on_stream_added(const QueueInfo& stream) {
+  std::uint32_t epoch = epochs_.latest;
+  for (const auto* names : {&epochs_.deleted, &epochs_.deleted_earlier})
+    if (const DeletedStream* earlier = names->find(stream_name_hash(stream)))
+      epoch = std::max(epoch, earlier->next_epoch);
+  if (epoch != 0) epochs_.streams.put(StreamEpochs{stream.id, {{epoch, {}}}});
 }
 
-// A later stream with its name gets a higher epoch, so that consumers go back to its start. A
-// recovery has raised the epoch already, and is identified by it.
-void EpochEditor::on_queue_removed(QueueId queue) {
-  const StreamEpochs* own = epochs_.streams.find(queue);
-  if (tables_.level >= leader_epochs_level && tables_.topics.streams.find(queue) != nullptr &&
-      (own != nullptr ? own->starts.back().epoch : 0) == epochs_.latest &&
-      epochs_.truncations.empty())
-    raise(Stamp(), 0);
-  epochs_.streams.erase(queue);
-  epochs_.truncations.erase(queue);
+void EpochEditor::on_queue_removed(const QueueInfo& queue) {
+  if (tables_.level >= leader_epochs_level && tables_.topics.streams.find(queue.id) != nullptr) {
+    const StreamEpochs* own = epochs_.streams.find(queue.id);
+    const std::uint32_t last = own != nullptr ? own->starts.back().epoch : 0;
+    const std::uint32_t next = std::min<std::uint32_t>(last + 1, INT32_MAX);
+    if (epochs_.deleted.size() >= remembered_deleted_streams)
+      epochs_.deleted_earlier = std::exchange(epochs_.deleted, {});
+    epochs_.deleted.put(DeletedStream{stream_name_hash(queue), next});
+    epochs_.highest = std::max(epochs_.highest, next);
+  }
+  epochs_.streams.erase(queue.id);
+  epochs_.truncations.erase(queue.id);
 }
 
 void EpochEditor::on_internal_parameter_deleted(std::string_view name) {
@@ -100,7 +114,7 @@ void EpochEditor::on_recovery(Stamp time) {
 }
 
 bool EpochEditor::restore(const StreamEpochs& stored) {
-  if (stored.starts.empty() || stored.starts.back().epoch > epochs_.latest ||
+  if (stored.starts.empty() || stored.starts.back().epoch > epochs_.highest ||
       with_start(stored.starts, stored.starts.back()) != stored.starts)
     return false;
   epochs_.streams.put(stored);
@@ -110,8 +124,9 @@ bool EpochEditor::restore(const StreamEpochs& stored) {
 void EpochEditor::raise(Stamp time, std::uint32_t saved_epoch) {
   const std::uint64_t seconds = std::max(time.value / 1000, epoch_origin_seconds);
   const std::uint64_t timed = std::min(seconds - epoch_origin_seconds, highest_timed_epoch);
-  const std::uint64_t next = std::uint64_t{std::max(epochs_.latest, saved_epoch)} + 1;
+  const std::uint64_t next = std::uint64_t{std::max(epochs_.highest, saved_epoch)} + 1;
   epochs_.latest = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(next, timed, INT32_MAX));
+  epochs_.highest = epochs_.latest;
 }
 
 }  // namespace warren::catalog

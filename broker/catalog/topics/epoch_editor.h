@@ -16,8 +16,8 @@ class EpochEditor {
   Result<void> run(const LockForRestore& command);
   Result<void> run(const StartEpochs& command);
 
-  void on_stream_added(QueueId stream);
-  void on_queue_removed(QueueId queue);
+  void on_stream_added(const QueueInfo& stream);
+  void on_queue_removed(const QueueInfo& queue);
   void on_internal_parameter_deleted(std::string_view name);
   void on_recovery(Stamp time);
 

@@ -27,6 +27,12 @@ struct StreamEpochs {
   std::vector<EpochStart> starts;  // both fields rise, and the first offset is 0
 };
 
+// The next stream with the name of a deleted one starts with at least this epoch.
+struct DeletedStream {
+  std::uint64_t name_hash = 0;
+  std::uint32_t next_epoch = 0;
+};
+
 // A forced recovery may have truncated the stream, and its new epoch has no start yet.
 struct Truncation {
   QueueId stream;
@@ -64,6 +70,11 @@ struct EpochTable {
     static Key key(const auto& item) { return item.stream; }
     static std::uint64_t hash(const Key& key) { return routing::hash_mix(key.value, 0); }
   };
+  struct ByNameHash {
+    using Key = std::uint64_t;
+    static Key key(const DeletedStream& stream) { return stream.name_hash; }
+    static std::uint64_t hash(const Key& key) { return key; }
+  };
   struct ByName {
     struct Key {
       std::string_view vhost, name;
@@ -75,10 +86,13 @@ struct EpochTable {
     }
   };
 
-  std::uint32_t latest = 0;                                // while it is 0, the maps are empty
+  std::uint32_t latest = 0;   // of a restore or a recovery
+  std::uint32_t highest = 0;  // of all; while it is 0, the maps are empty
   routing::PersistentMap<StreamEpochs, ByStream> streams;  // all others have only epoch 0
   routing::PersistentMap<Truncation, ByStream> truncations;
   routing::PersistentMap<RestoreLock, ByName> locks;
+  // When the first is full, it replaces the second.
+  routing::PersistentMap<DeletedStream, ByNameHash> deleted, deleted_earlier;
 };
 
 }  // namespace warren::catalog

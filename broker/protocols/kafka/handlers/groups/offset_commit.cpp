@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/catalog/topics/leader_epochs.h"
 #include "broker/protocols/kafka/codec/messages/group_offsets.h"
 #include "broker/protocols/kafka/codec/messages/transactions.h"
 #include "broker/protocols/kafka/groups/group_limits.h"
@@ -76,6 +77,11 @@ void answer_commit(const Call<Request>& call, const ErrorCodes& errors, ErrorCod
   call.answer(response);
 }
 
+// A commit names its topic without an id, but has the epoch of the last record that was read.
+bool is_from_deleted_stream(const catalog::Snapshot& catalog, QueueId stream, std::int32_t epoch) {
+  return epoch >= 0 && epoch < catalog::LeaderEpochs(catalog, stream).at(Ordinal());
+}
+
 template <typename Request>
 void send_commit(const Call<Request>& call, const std::vector<PartitionAccess>& checked,
                  ErrorCode during_restore) {
@@ -91,6 +97,9 @@ void send_commit(const Call<Request>& call, const std::vector<PartitionAccess>& 
       if (error == ErrorCode::coordinator_load_in_progress) error = during_restore;
       if (error == ErrorCode::none && metadata.size() > group_limits::offset_metadata_bytes)
         error = ErrorCode::offset_metadata_too_large;
+      if (error == ErrorCode::none && request.generation >= 0 && partition.offset > 0 &&
+          is_from_deleted_stream(call.context().catalog(), access.stream, partition.leader_epoch))
+        error = ErrorCode::unknown_topic_or_partition;
       if (error != ErrorCode::none) continue;
       if (commit.topics.empty() || commit.topics.back().topic != topic.name)
         commit.topics.push_back({std::string(topic.name)});
