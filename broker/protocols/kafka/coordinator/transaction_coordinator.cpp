@@ -57,15 +57,19 @@ void TransactionCoordinator::send_to(GroupId host, TransactionAction action, OnO
 }
 
 void TransactionCoordinator::send_when_ready(const TransactionCommand& command, OnOutcome done,
-                                             int attempts) {
+                                             int attempts, std::function<void()> on_abort) {
   send(host_of(channel_.catalog(), command.key), command,
-       [this, command, attempts, done = std::move(done)](TransactionOutcome outcome) {
+       [this, command, attempts, done = std::move(done),
+        on_abort = std::move(on_abort)](TransactionOutcome outcome) {
+         if (on_abort && outcome.error == ErrorCode::concurrent_transactions &&
+             outcome.value == transaction_action::Init::has_aborted)
+           on_abort();
          if (outcome.error != ErrorCode::concurrent_transactions || attempts == 1)
            return done(outcome);
          const auto* end = std::get_if<transaction_action::End>(&command.action);
          await({command.key, end != nullptr && end->commits}, [=, this](bool is_ready) {
            if (!is_ready) return done(outcome);
-           send_when_ready(command, done, attempts - 1);
+           send_when_ready(command, done, attempts - 1, on_abort);
          });
        });
 }
@@ -91,8 +95,8 @@ TransactionCoordinator::Known& TransactionCoordinator::remember(const Producer& 
 }
 
 void TransactionCoordinator::init(const TransactionKey& key, const transaction_action::Init& init,
-                                  OnOutcome done) {
-  send_when_ready({key, init}, std::move(done));
+                                  OnOutcome done, std::function<void()> on_abort) {
+  send_when_ready({key, init}, std::move(done), max_attempts, std::move(on_abort));
 }
 
 void TransactionCoordinator::add(const Producer& producer, Participants participants,

@@ -41,8 +41,10 @@ class TransactionCoordinator {
 
   GroupChannel& channel() { return channel_; }
 
-  // It succeeds only once the id's earlier transactions have all their markers.
-  void init(const TransactionKey& key, const transaction_action::Init& init, OnOutcome done);
+  // It succeeds only once the id's earlier transactions have all their markers. `on_abort`
+  // runs before `done` if it has aborted one.
+  void init(const TransactionKey& key, const transaction_action::Init& init, OnOutcome done,
+            std::function<void()> on_abort = {});
   // After success, the streams accept the transaction's batches through any node.
   void add_partitions(const Producer& producer, const std::vector<QueueId>& streams, OnError done);
   void add_group(const Producer& producer, std::string group, OnError done);
@@ -68,6 +70,8 @@ class TransactionCoordinator {
   void list(GroupId host, transaction_query::List query, Milliseconds limit, OnListed done);
 
  private:
+  static constexpr int max_attempts = 3;
+
   // This connection's cached state of a producer id. Evicting it only costs time.
   struct Known {
     TransactionKey key;
@@ -79,7 +83,8 @@ class TransactionCoordinator {
 
   void send(GroupId host, TransactionCommand command, OnOutcome done);
   // Sends it again after the markers or the hold that it must wait for.
-  void send_when_ready(const TransactionCommand& command, OnOutcome done, int attempts = 3);
+  void send_when_ready(const TransactionCommand& command, OnOutcome done,
+                       int attempts = max_attempts, std::function<void()> on_abort = {});
   // Notes the transaction's number for end().
   void add(const Producer& producer, Participants participants, OnOutcome done);
   // Without `done`, the openings precede whatever this reactor submits next.

@@ -59,6 +59,9 @@ struct Barrier {
 
 // Aborts what is open, and fences earlier producers. Outcome: the producer.
 struct Init {
+  // The value of the error concurrent_transactions if this command has aborted a transaction.
+  static constexpr std::uint64_t has_aborted = 1;
+
   std::int64_t unused_id = 0;  // random and not negative; taken if a new producer id is needed
   std::uint32_t timeout_ms = 0;
   std::uint64_t retention_ms = 0;          // for which the idle transactional id is kept

@@ -80,6 +80,7 @@ TransactionOutcome TransactionalId::init(const transaction_action::Init& init, C
   if (is_open()) {
     force_abort(change.now);
     previous = init.present;
+    return {ErrorCode::concurrent_transactions, transaction_action::Init::has_aborted};
   }
   if (lacks_markers()) return {ErrorCode::concurrent_transactions};
   if (!is_repeated) raise_epoch(init.unused_id);

@@ -7,6 +7,8 @@
 #include "broker/protocols/kafka/codec/messages/produce.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
 #include "broker/protocols/kafka/handlers/transactions/producer_requests.h"
+#include "broker/service/audit/actions.h"
+#include "broker/service/audit/audit_log.h"
 
 namespace warren::kafka {
 
@@ -41,9 +43,18 @@ void send_init(const Call<InitProducerIdRequest>& call, ErrorCode error) {
                                 static_cast<std::uint32_t>(request.transaction_timeout_ms),
                                 static_cast<std::uint64_t>(retention.count())};
   if (request.producer_id != -1) init.present = {request.producer_id, request.epoch};
+  // Kafka's forceTerminateTransaction cannot be told from a producer that starts.
+  const auto audit = [call] {
+    if (call.request().producer_id != -1) return;
+    service::log_audit(
+        call.context().client.actor(),
+        service::name_in_vhost("abort Kafka transaction", *call.request().transactional_id,
+                               call.context().vhost()),
+        "done, by starting a producer with its id");
+  };
   transactions_of(context).coordinator().init(
       group_key(context.catalog(), context.vhost(), *request.transactional_id), init,
-      call.guard(std::bind_front(answer_init, call)));
+      call.guard(std::bind_front(answer_init, call)), call.guard(audit));
 }
 
 }  // namespace
