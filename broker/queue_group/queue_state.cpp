@@ -448,10 +448,15 @@ Result<void> QueueState::on_restored() {
   if (queue_parts_.has_orphans() || machine_.stream_pages().has_orphans())
     return malformed_state("snapshot: segments without their queue");
   bool has_indexes = true, is_complete = true;
+  std::size_t open = 0;
   machine_.for_each_queue([&](const queue::QueueRecord& record) {
     has_indexes &= !lacks_index(&record);
     is_complete &= !record.index || record.index->size() == record.messages.size();
+    for (const auto& [producer, transaction] : record.transactions->by_producer())
+      is_complete &= machine_.sequenced_producers().is_open(record.id, producer);
+    open += record.transactions->by_producer().size();
   });
+  is_complete &= open == machine_.sequenced_producers().open_count();
   if (!has_indexes) return missing_part("an indexed stream");
   for (const PartSet::Member& member : replicated_parts_.members())
     is_complete &= member.part->on_restored();

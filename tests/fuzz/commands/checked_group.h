@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "broker/queue_group/parts/deduplication_part.h"
 #include "broker/queue_group/parts/stream_bounds_part.h"
 #include "tests/fuzz/commands/choices.h"
+#include "tests/fuzz/round_trip.h"
 #include "tests/unit/broker/queue_group/snapshotted_group.h"
 
 // The generators are also compiled with the last release.
@@ -96,6 +98,34 @@ class CheckedGroup {
             state().replicated_parts().find(id)->part->memory_bytes());
 #endif
   }
+
+#ifdef WARREN_HAS_KAFKA_TRANSACTIONS
+  // Changes one byte of a part that may hold transactions, or cuts it short. The snapshot is either
+  // refused, or gives a state that can be saved and restored again.
+  void restore_damaged(std::mt19937& random) const {
+    auto parts = state().parts();
+    std::vector<std::string*> targets;
+    for (auto& part : parts)
+      if (part.key.starts_with(kafka::transaction_key_prefix) ||
+          kafka::group_key_prefixes.contains(part.key.front()) ||
+          part.key.starts_with(log::SequencedProducers::key_prefix) || part.key.starts_with('q'))
+        targets.push_back(&part.octets.value());
+    if (targets.empty()) return;
+    std::string& bytes = *targets[random() % targets.size()];
+    if (bytes.empty()) return;
+    const std::size_t at = random() % bytes.size();
+    if (random() % 8 == 0)
+      bytes.resize(at);
+    else
+      bytes[at] = static_cast<char>(random() % 2 == 0 ? random() % 3 : random());
+    const queue_group::PartTypes types = part_types();
+    queue_group::QueueState damaged(segment_span, types);
+    for (const auto& part : parts)
+      if (!damaged.restore(part.key, part.octets.value())) return;
+    if (!damaged.on_restored()) return;
+    check_snapshot(damaged, segment_span, types);
+  }
+#endif
 
  private:
   static constexpr std::uint64_t segment_span = 8;  // a few messages fill a segment or a page

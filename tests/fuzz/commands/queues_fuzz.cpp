@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <random>
 
 #include "broker/queue/backup/index_listing.h"
 #include "tests/fuzz/commands/message_batch.h"
@@ -36,6 +37,11 @@ class QueueCommands {
       group.snapshot();
       group.restart();
     }
+#ifdef WARREN_HAS_KAFKA_TRANSACTIONS
+    std::mt19937 random(groups_[0].state().applied().value);
+    for (int left = has_kafka_steps ? 16 : 0; left > 0; --left)
+      groups_[0].restore_damaged(random);
+#endif
   }
 
  private:

@@ -125,6 +125,21 @@ TEST(StreamTransactions, ALongAbortSurvivesARestartAndSparesTheNextTransaction) 
   EXPECT_FALSE(s.state->machine().next_due());
 }
 
+TEST(StreamTransactions, ManyAbortsOfOldRowsAreSpreadOverEntries) {
+  TransactedStream s;
+  std::vector<queue::ClientCommand> markers;
+  for (std::uint64_t producer = 1; producer <= 30; ++producer) {
+    s.open_with(producer, 1);
+    markers.emplace_back(s.marker(producer, 1, false));
+  }
+  s.send(markers);
+  EXPECT_EQ(s.stable(), 8u);
+  s.snapshot();
+  ASSERT_TRUE(s.restart());
+  s.finish_aborts();
+  EXPECT_EQ(s.kinds(), std::string(30, 'a') + std::string(30, 'm'));
+}
+
 TEST(StreamTransactions, RegroupingDuringAnAbortKeepsKindsAndTransactions) {
   TransactedStream s;
   s.open_with(1, 40);
