@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(warren VERSION 0.4.0 LANGUAGES CXX
+project(warren VERSION 0.5.0 LANGUAGES CXX
         DESCRIPTION "A clustered AMQP 0-9-1 broker on Raft and RocksDB")
 
 # GCC 12 destroys temporaries twice in statements that hold co_await; see README.
