@@ -74,6 +74,9 @@ def test_a_group_is_saved_given_up_and_restored(fleet, tmp_path):
     saved = outsider.ctl("save_group", 1, tmp_path / "saved")
     assert "Saved 5 messages" in saved and "nothing confirmed is missing" in saved
     assert "already has a backup" in one.ctl("save_group", 1, tmp_path / "saved", code=65)
+    assert "cannot apply its log" in outsider.ctl("backup", tmp_path / "rest", code=65)
+    assert "cannot apply its log" in outsider.ctl("restore", "--queue", "q1", "--to-queue",
+                                                  "pinned", tmp_path / "saved", code=65)
 
     three.kill()
     wait_until(lambda: f"{three.name} does not answer" in one.ctl("give_up_group", 1, "fleet",
@@ -108,7 +111,8 @@ def test_no_kafka_transaction_commits_without_the_records_of_a_group_that_is_giv
             for partition in partitions:
                 producer.send("orders", partition, [b"open"])
     connection = suspend([node], node)
-    assert "Confirmed messages may be missing" in node.ctl("save_group", 1, tmp_path / "saved")
+    assert "may be missing" in node.ctl("save_group", 1, tmp_path / "saved", code=65)
+    assert "unfinished transactions" in node.ctl("verify_backup", tmp_path / "saved", code=65)
     node.ctl("give_up_group", 1, "fleet")
     del connection
     node.kill().start().ready()
@@ -128,10 +132,10 @@ def test_a_group_is_given_up_without_a_lost_member(fleet, tmp_path):
     with ThreadPoolExecutor() as pool:
         removal = pool.submit(one.ctl, "forget_cluster_node", lost.name)
         wait_until(lambda: "nothing was changed" in one.ctl("give_up_group", 1, "no", code=65))
-        assert "Confirmed messages may be missing" in one.ctl("save_group", 1, tmp_path / "saved")
+        assert "may be missing" in one.ctl("save_group", 1, tmp_path / "saved", code=65)
         one.ctl("give_up_group", 1, "fleet")
         removal.result()
-    one.ready().ctl("restore", "--vhost", "/", tmp_path / "saved")
+    assert "incomplete" in one.ready().ctl("restore", "--vhost", "/", tmp_path / "saved", code=65)
     assert one.bodies("q1") == "012"
 
 

@@ -199,6 +199,26 @@ def test_a_stored_dead_letter_is_delivered_with_utf8_names(vhost, channel):
     assert (got.exchange, got.routing_key) == ("\ufffd", "\ufffd" * 85)
 
 
+def test_invalid_mqtt_fields_are_not_restored(vhost, channel):
+    def restore(topic, properties):
+        native = b"\2" + bytes(5) + strings(topic, b"", b"") + properties
+        content = b"\4" + strings(b"", b"", native, bytes(2))
+        return API.ask("POST", "warren/backup/restore", item(vhost, b"target", 0, content)).status
+
+    content_type, topic_alias = b"\3\0\1a", b"\x23\0\1"
+    assert restore(b"t", content_type) == 200
+    for properties in content_type[:-1], content_type * 2, b"\3\0\1\xff", topic_alias:
+        assert restore(b"t", properties) == 400
+    assert restore(b"#", b"") == restore(b"\xff", b"") == 400
+
+
+def test_a_line_feed_in_a_name_does_not_split_the_error_of_an_import(node, tmp_path):
+    file = tmp_path / "definitions.json"
+    file.write_text(r'{"queues": [{"vhost": "a\nb", "name": "q"}, {"vhost": "c", "name": "q"}]}')
+    lines = ctl("import_definitions", file, code=65).split("Error:\n")[1].splitlines()
+    assert all(line.startswith("queue 'q'") for line in lines) and len(lines) == 2, lines
+
+
 def test_restored_times_in_300_years_do_not_overflow(vhost, channel):
     later = varint(int(time.time() * 1000) + 10**13)
     retry_at, expires_at = b"\4", b"\x08"

@@ -9,6 +9,7 @@ import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
+import pika
 import pytest
 import timing
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
@@ -153,7 +154,7 @@ def test_what_commits_after_the_cut_is_aborted_until_the_next_backup(old, new, t
 
     back_up(old, tmp_path)
     with new_vhost(new.cluster) as newer:
-        restore(old, newer, tmp_path)
+        assert "incomplete" not in restore(old, newer, tmp_path)
         expect(newer, b"open", b"behind", b"late")
         assert newer.client.committed("group", "in", 0)[0] == 3
 
@@ -265,7 +266,9 @@ def test_a_replaced_topic_aborts_its_writers_and_keeps_what_is_committed(old, tm
     write(other, b"newer").commit()
     reader.send_offset("group", "out", 0, 0)
 
-    copy = re.search("now in topic '(.*?)'", restore(old, old, tmp_path, "--topic", "out"))[1]
+    output = restore(old, old, tmp_path, "--topic", "out")
+    assert "may now be incomplete" in output
+    copy = re.search("now in topic '(.*?)'", output)[1]
     assert one.end(True).error == FENCED
     reader.commit()
     assert old.client.committed("group", "out", 0)[0] == 1
@@ -274,6 +277,51 @@ def test_a_replaced_topic_aborts_its_writers_and_keeps_what_is_committed(old, tm
     assert visible_values(old.client, "in") == [b"plain"]
     write(TransactionalProducer(old.client, "a"), b"again").commit()
     expect(old, b"saved", b"again")
+
+
+def test_a_replaced_topic_confirms_only_what_its_copy_gets(old, tmp_path):
+    back_up(old, tmp_path)
+    old.change(DELETE_TOPICS, names=["in"])
+    old.client.create_topic("in")
+    confirmed = []
+
+    def publish(path):
+        if "/restore/topics/" in path:
+            with contextlib.suppress(pika.exceptions.NackError):
+                channel.basic_publish("in", "0", path)
+                confirmed.append(path.encode())
+        return True
+
+    with (old.cluster.connect(1, virtual_host=old.vhost) as connection,
+          proxy_to(old.cluster.http_address(1), publish) as node):
+        channel = connection.channel()
+        channel.confirm_delivery()
+        output = ctl(node, "restore", "--vhost", old.vhost, "--topic", "in", tmp_path)
+        assert visible_values(old.client, re.search("now in topic '(.*?)'", output)[1]) == confirmed
+        channel.basic_publish("in", "0", b"", pika.BasicProperties(headers={"x-delay": 10**7}))
+    assert "1 delayed messages" in ctl(old.cluster.http_address(1), "restore", "--vhost", old.vhost,
+                                       "--topic", "in", tmp_path, code=INCOMPLETE)
+
+
+def test_a_restored_consumer_skips_nothing_whose_result_is_missing(old, new, tmp_path):
+    def store(consumer, offset):
+        old.api.do("PUT", f"queues/{old.vhost}/in-0/offsets",
+                   {"consumer": consumer, "offset": offset})
+
+    def process_more(path):
+        if "queue_ids" in path:  # the pause has begun, so other groups may be copied already
+            old.client.produce("in", 0, [b"late"])
+            for consumer in "known", "new":
+                store(consumer, 4)
+        return True
+
+    old.client.produce("in", 0, [b"input"] * 3)
+    store("known", 1)
+    with proxy_to(old.cluster.http_address(1), process_more) as node:
+        ctl(node, "backup", "--share", "100", tmp_path)
+    restore(old, new, tmp_path)
+    rows = new.api.get(f"queues/{new.vhost}/in-0/offsets")
+    assert {row["consumer"]: row["offset"] for row in rows} == {"known": 1, "new": 3}
 
 
 @pytest.mark.parametrize(("scheme", "tries_early"), [
@@ -415,3 +463,24 @@ def test_a_cut_survives_the_loss_of_a_leader(new, tmp_path):
         expect(old, b"first", *[b"late"] * len(producers))
     restore(old, new, tmp_path)
     expect(new, b"first")
+
+
+@pytest.mark.slow
+def test_a_hold_that_expires_beside_an_unavailable_group_is_repeated(old, new, tmp_path):
+    producers = [TransactionalProducer(old.client, f"id-{number}") for number in range(4)]
+    write(producers[0], b"first").commit()
+    for producer in producers:
+        write(producer, b"held")
+    used = {str(row["group"]) for row in old.api.get("definitions?queue_ids=true")["queues"]}
+    lost = max(set(old.api.get("warren/backup")["groups"]) - used)
+
+    def admits(path):
+        while "/trims" in path and producers:
+            producers.pop().commit()
+        return bool(producers) or not re.search(rf"/(groups|commits)/{lost}\b", path)
+
+    with proxy_to(old.cluster.http_address(1), admits) as node:
+        output = ctl(node, "--timeout", "10", "backup", tmp_path, code=INCOMPLETE)
+    assert f"without group {lost}" in output and "did not pause" in output
+    restore(old, new, tmp_path, "--topic", "out")
+    expect(new, b"first", *[b"held"] * 4)

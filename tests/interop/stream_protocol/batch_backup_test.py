@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 from management import Management
+from management_proxy import proxy_to
 from stream_cluster import StreamCluster
 from stream_peer import Code, StreamPeer, message, sub_entry
 from warren_cluster import CTL, HTTP_OFFSET
@@ -66,7 +67,7 @@ def test_a_restored_stream_has_the_same_chunks_and_tracking(cluster, client, tmp
     client.publish([b"first"], publisher=1)
     ctl(cluster, *selection, "longer", "--append", tmp_path)
     assert [chunk[0] for chunk in chunks_of(client, "longer", 1006)] == [0, 1, 4, 5, 6]
-    assert tracking_of(client, "longer") == (20, None)
+    assert tracking_of(client, "longer") == (0, None)
 
     api = Management(cluster.port(1) + HTTP_OFFSET)
     listed = api.get("queues/%2F/copy/messages?from=3&count=3")["messages"]
@@ -76,6 +77,26 @@ def test_a_restored_stream_has_the_same_chunks_and_tracking(cluster, client, tmp
         [CTL, "--node", cluster.http_address(1), *selection, "plain", tmp_path],
         capture_output=True, text=True, check=False)
     assert refused.returncode == 65 and "only a stream" in refused.stderr
+
+
+def test_a_deleted_writer_stays_deleted(cluster, client, tmp_path):
+    def publish_after_state(path):
+        if "queue_ids" in path:
+            client.publish([b"late"], first_id=9, publisher=1)
+        return True
+
+    assert client.create("written") == Code.OK
+    for number, name in enumerate(["before", "after"]):
+        assert client.declare_publisher("written", name, publisher=number) == Code.OK
+        client.publish([b"a"], first_id=5, publisher=number)
+    cluster.ctl(1, "delete_stream_writer", "written", "before")
+    with proxy_to(cluster.http_address(1), publish_after_state) as node:
+        subprocess.run([CTL, "--node", node, "backup", "--share=100", tmp_path], check=True)
+    cluster.ctl(1, "delete_stream_writer", "written", "after")
+    ctl(cluster, "restore", "--queue", "written", "--append", tmp_path)
+    ctl(cluster, "restore", "--queue", "written", "--to-queue", "again", tmp_path)
+    assert [client.sequence(stream, name) for stream in ("written", "again")
+            for name in ("before", "after")] == [0, 0, 0, 9]
 
 
 def test_a_migration_replaces_offsets_and_raises_sequences(cluster, client):

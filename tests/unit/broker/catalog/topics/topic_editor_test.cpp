@@ -264,6 +264,20 @@ TEST_F(Topics, AnImportBringsIdsHolesAndSettingsButOverwritesNoSetting) {
   EXPECT_EQ(refusal(ImportTopic{"/", "missing", {}, {"s"}}), ReplyCode::not_found);
 }
 
+TEST_F(Topics, ASnapshotWithEqualIdsOpensAndTheCreatedTopicKeepsItsId) {
+  for (const auto& [imported, created] : {std::pair("a", "b"), std::pair("d", "c")}) {
+    ok(CreateTopic{"/", imported});
+    const std::uint64_t index = last_.value + 2;
+    const TopicId id{original_cluster_id(now()) + index, index | 1ULL << 63};
+    ok(ImportTopic{"/", imported, id, {""}});
+    ok(CreateTopic{"/", created});
+    ASSERT_EQ(topic(imported).id(), topic(created).id());
+    catalog_ = Catalog::restore(catalog_.snapshot_octets()).value();
+    EXPECT_EQ(find_topic(now(), "/", id)->name(), created);
+    EXPECT_EQ(topic_of(now(), topic(imported).first_stream())->name(), imported);
+  }
+}
+
 TEST(TopicIdText, HasOneSpelling) {
   const TopicId id{0x0123456789abcdef, 0xfedcba9876543211};
   EXPECT_EQ(topic_id_text(id), "ASNFZ4mrze_-3LqYdlQyEQ");
