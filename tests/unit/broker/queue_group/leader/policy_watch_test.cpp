@@ -126,6 +126,29 @@ TEST_F(PolicyWatchTest, ALeaderThatKnowsATopicsOldRetentionDoesNotGoBackToIt) {
   EXPECT_EQ(settings().stream->max_age_ms, std::nullopt);
 }
 
+TEST_F(PolicyWatchTest, ARestoredMessageIsRefusedIfAChangedRetentionWouldDropItAtOnce) {
+  fixture.run(catalog::RaiseLevel{catalog::topics_level});
+  q = fixture.declare("s", false, {{"x-queue-type", "longstr", "stream"}});
+  const catalog::TopicId id = catalog::find_topic(*fixture.snapshot(), "/", "s")->id();
+  const auto end_after_restore = [&](const char* retention_ms) {
+    leader.slow_log = true;
+    fixture.run(catalog::AlterTopic{"/", "s", id, {{"retention.ms", retention_ms}}});
+    leader.set_catalog(fixture.snapshot(), {.arguments_changed = {q}});
+    queue::Publish message;
+    message.queues = {q};
+    message.restored = {.duration_ms = 5000, .as = queue::RestoredAs::in_stream};
+    client.submit({queue::ClientCommand(message)}, now);
+    settle();
+    leader.slow_log = false;
+    settle();
+    return leader.state.machine().find(q)->messages.next({}).value;
+  };
+  EXPECT_EQ(end_after_restore("5000"), 1u);
+  EXPECT_EQ(end_after_restore("4999"), 1u);
+  EXPECT_EQ(end_after_restore("5000"), 1u) << "the shorter retention still applied";
+  EXPECT_EQ(end_after_restore("5000"), 2u);
+}
+
 TEST_F(PolicyWatchTest, TheLastOfQuickChangesHolds) {
   publish("m");
   settle();
