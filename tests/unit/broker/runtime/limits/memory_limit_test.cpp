@@ -55,6 +55,15 @@ TEST_F(MemoryLimit, OfAServiceIsSystemdsMemoryMax) {
   EXPECT_EQ(found(), 600u) << "above it the process is slowed down until it gives memory back";
 }
 
+TEST_F(MemoryLimit, IncludesTheSocketsOfALimitedGroup) {
+  write("proc/self/cgroup", "0::/a");
+  write("proc/self/mountinfo", version2_mount);
+  write("sys/fs/cgroup/a/memory.stat", "anon 1\nsock 4096\nshmem 2");
+  EXPECT_EQ(socket_memory_bytes(socket_memory_file(root)), 0u);
+  limit("sys/fs/cgroup/a/memory.max", 300);
+  EXPECT_EQ(socket_memory_bytes(socket_memory_file(root)), 4096u);
+}
+
 TEST_F(MemoryLimit, IsTheLowestOfAllGroupsAbove) {
   write("proc/self/cgroup", "0::/a/b/c");
   write("proc/self/mountinfo", version2_mount);
