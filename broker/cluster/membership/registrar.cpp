@@ -3,12 +3,10 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <utility>
+#include <variant>
 
-#include "broker/catalog/bootstrap_level.h"
-#include "broker/catalog/level_4_features.h"
 #include "broker/catalog/level_table.h"
-#include "broker/catalog/placement.h"
-#include "broker/catalog/scram_level.h"
+#include "broker/cluster/membership/bootstrap_steps.h"
 #include "broker/cluster/membership/name_check.h"
 #include "broker/cluster/placement/planner.h"
 #include "broker/runtime/aligned_wait.h"
@@ -17,24 +15,6 @@
 namespace warren::cluster {
 
 namespace {
-
-constexpr char first_user_algorithm[] = "rabbit_password_hashing_sha256";
-
-// An older node would give the first user all permissions. The user then gets its password only
-// after they are restricted.
-std::vector<catalog::Command> bootstrap_commands(catalog::Found found, Level level) {
-  catalog::FirstUser& user = found.first_user;
-  if (level >= catalog::first_permissions_level || user.permissions == catalog::FirstPermissions())
-    return {std::move(found)};
-  runtime::log_info(
-      "creating the user '{}' in three steps, because a node runs an older version. If it cannot "
-      "log in, run warrenctl change_password",
-      user.name);
-  const catalog::FirstPermissions may = std::exchange(user.permissions, {});
-  const std::string hash = std::exchange(found.password_hash, {});
-  return {found, catalog::PutPermission{user.vhost, user.name, may.configure, may.write, may.read},
-          catalog::PutUser{user.name, hash, first_user_algorithm, user.tags}};
-}
 
 constexpr Milliseconds busy_period{20};
 
@@ -142,33 +122,23 @@ void Registrar::plan() {
 
 void Registrar::initialize_catalog() {
   if (belonging_.recovery) return command(*belonging_.recovery, [](const auto*) {});
-  if (belonging_.founders.empty()) return;
-  catalog::Found found = config_.found;
-  found.cluster_id = belonging_.cluster_id;
-  found.cluster_name = belonging_.cluster_name;
-  for (const Founder& founder : belonging_.founders)
-    found.nodes.push_back({founder.name, founder.node, founder.disk, founder.address});
-  if (belonging_.level >= catalog::spread_level)
-    found.queue_groups = catalog::initial_group_count(found, config_.description.reactors);
-  for (catalog::Command& step : bootstrap_commands(std::move(found), belonging_.level))
-    command(std::move(step), [](const catalog::Outcome* outcome) {
-      if (outcome && outcome->error)
-        runtime::log_error("cannot bootstrap the cluster: {}", outcome->error->text);
-    });
-  // Raise the level in the next entry, before any request can need its features.
-  if (belonging_.level > catalog::released_level) raise_level(belonging_.level);
-  if (belonging_.level >= catalog::scram_level && !config_.first_scram_keys.empty() &&
-      !config_.found.password_hash.empty()) {
-    const catalog::FirstUser& user = config_.found.first_user;
-    command(catalog::PutUser{user.name, config_.found.password_hash, first_user_algorithm,
-                             user.tags, config_.first_scram_keys},
-            [](const auto*) {});
+  initialized_in_ = lane_.groups().status(catalog_group_id)->term;
+  for (catalog::Command& step : bootstrap_steps(config_, belonging_, catalog())) {
+    if (const auto* raise = std::get_if<catalog::RaiseLevel>(&step))
+      raise_level(raise->level);
+    else
+      command(std::move(step), [](const catalog::Outcome* outcome) {
+        if (outcome && outcome->error)
+          runtime::log_error("cannot bootstrap the cluster: {}", outcome->error->text);
+      });
   }
-  if (belonging_.level >= catalog::current_defaults_level)
-    command(
-        catalog::PutParameter{"", catalog::internal_component, catalog::bootstrap_level_parameter,
-                              fmt::to_string(belonging_.level.value)},
-        [](const auto*) {});
+}
+
+// An earlier leader may have committed only some of the steps.
+void Registrar::resume_bootstrap() {
+  if (leads() && !belonging_.recovery &&
+      initialized_in_ != lane_.groups().status(catalog_group_id)->term)
+    initialize_catalog();
 }
 
 void Registrar::raise_level(Level level) {
@@ -236,6 +206,7 @@ std::optional<proto::RegisterReply> Registrar::refusal_of(
 
 void Registrar::register_node(const proto::RegisterRequest& request,
                               const peers::Respond<peers::Register>& respond) {
+  resume_bootstrap();
   if (const auto refused = refusal_of(request)) return respond(*refused);
   const proto::NodeAddress& node = request.node();
   // The name was checked against the catalog, which does not show registrations still in progress.

@@ -35,6 +35,7 @@ class Registrar {
 
   void tick();
   void initialize_catalog();
+  void resume_bootstrap();
   void raise_level(Level level);
   bool detect_dead_nodes(BootTime now);
 
@@ -54,7 +55,8 @@ class Registrar {
   peers::Wire& wire_;
   runtime::Timer timer_;
   bool runs_ = false;
-  raft::Term term_;  // the term that the following members refer to
+  raft::Term initialized_in_;  // the last term in which this node proposed the bootstrap
+  raft::Term term_;            // the term that the following members refer to
   FailureDetector failures_;
   FeatureLevelCoordinator levels_;
   Level raising_;                              // proposed, and not known to be committed; 0: none
