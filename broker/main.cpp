@@ -195,7 +195,7 @@ int run(const warren::config::CommandLine& line) {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   const std::future<void> signalled = watch_signals(signals);
 
-  warren::ClusterDefaults defaults(settings, line.report.image_restricts_guest);
+  warren::ClusterDefaults defaults(settings, line.report);
   warren::Result<warren::NextAction> fate = warren::NextAction::begins_anew;
   while (fate == warren::NextAction::begins_anew) {
     if (stays_removed(settings)) return stop_as_removed();

@@ -9,6 +9,7 @@
 #include "broker/config/auth/auth_checks.h"
 #include "broker/config/auth/oauth_clients.h"
 #include "broker/config/discovery.h"
+#include "broker/config/image/bitnami.h"
 #include "broker/config/image/guest_default.h"
 #include "broker/config/plugins/plugin_listeners.h"
 #include "broker/config/rabbitmq/tls_keys.h"
@@ -205,6 +206,7 @@ Reading read_settings(const Sources& sources) {
   report.image_restricts_guest = std::ranges::any_of(entries, [](const Entry& entry) {
     return entry.key == local_guest_key && entry.value == "true" && !entry.yields_to.empty();
   });
+  restrict_bitnami_login(settings, entries, report);
   report_tolerated_values(settings, report);
   if (report.problems.empty()) check_together(settings, report);
   if (sources.is_for_tool) report.problems.resize(problems_of_entries);

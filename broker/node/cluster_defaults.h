@@ -4,9 +4,11 @@
 // Node; main thread.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "broker/catalog/snapshot.h"
+#include "broker/config/entry.h"
 #include "broker/config/settings.h"
 #include "broker/node/data_directory.h"
 
@@ -16,13 +18,13 @@ namespace warren {
 struct LegacyDefaults {
   bool opens_guest = false;
   std::vector<const config::Plugin*> ignored_plugins;
+  std::string open_bitnami_user{};  // empty: none
 };
 
 class ClusterDefaults {
  public:
-  // `current` has the defaults of a new cluster, and outlives this. For the flag, see
-  // config::Report.
-  ClusterDefaults(const config::Settings& current, bool image_restricts_guest);
+  // `current` has the defaults of a new cluster, and outlives this.
+  ClusterDefaults(const config::Settings& current, const config::Report& report);
 
   config::Settings settings() const;
   LegacyDefaults legacy() const { return is_current_ ? LegacyDefaults() : legacy_; }

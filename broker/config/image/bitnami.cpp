@@ -152,7 +152,8 @@ class BitnamiReader {
     else if (has_default_login || user)
       add("default_pass", {.value = "bitnami"}, is_certain_ ? "" : "default_user=");
     std::optional<Entry> remote = take("MANAGEMENT_ALLOW_WEB_ACCESS");
-    if (remote && is_on(*remote)) return;
+    report_.bitnami_allows_remote_login = remote && is_on(*remote);
+    if (report_.bitnami_allows_remote_login) return;
     out_.restricts_guest = is_likely_;
     if (!remote) return;
     const Entry* official = variables_.find("DEFAULT_USER");
@@ -250,6 +251,23 @@ class BitnamiReader {
 BitnamiSettings read_bitnami_settings(RabbitmqVariables& variables, const Volumes& volumes,
                                       bool started_by_script, Report& report) {
   return BitnamiReader(variables, volumes, report).read(started_by_script);
+}
+
+void restrict_bitnami_login(Settings& settings, const Entries& entries, Report& report) {
+  const std::string& user = settings.default_user;
+  bool has_default_password = false;
+  for (const Entry& entry : entries) {
+    const bool is_fallback = !entry.yields_to.empty();
+    if (!is_fallback && (entry.key == "loopback_users" || entry.key == "loopback_users." + user))
+      return;
+    if (entry.key == "default_pass")
+      has_default_password = is_fallback && entry.place.empty() && entry.value == "bitnami";
+  }
+  if (!has_default_password || report.bitnami_allows_remote_login ||
+      std::ranges::count(settings.loopback_users, user) != 0)
+    return;
+  settings.loopback_users.push_back(user);
+  report.restricted_bitnami_user = user;
 }
 
 }  // namespace warren::config

@@ -8,6 +8,7 @@
 #include "broker/config/entry.h"
 #include "broker/config/image/volumes.h"
 #include "broker/config/rabbitmq/rabbitmq_variables.h"
+#include "broker/config/settings.h"
 
 namespace warren::config {
 
@@ -22,5 +23,9 @@ struct BitnamiSettings {
 // Removes Bitnami's variables from `variables`, or gives them the official image's names.
 BitnamiSettings read_bitnami_settings(RabbitmqVariables& variables, const Volumes& volumes,
                                       bool started_by_script, Report& report);
+
+// Keeps the first user on loopback if it has Bitnami's well-known password by default, unless a
+// setting says where that user may log in. `entries` are those that `settings` was made from.
+void restrict_bitnami_login(Settings& settings, const Entries& entries, Report& report);
 
 }  // namespace warren::config

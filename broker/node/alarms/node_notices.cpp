@@ -40,6 +40,11 @@ std::vector<inspect::NodeNotice> find_legacy_notices(
   if (legacy.opens_guest && catalog.user("guest") != nullptr)
     add("guest can log in from any host, unlike in RabbitMQ's image with these files",
         "loopback_users.guest");
+  if (const std::string& user = legacy.open_bitnami_user; catalog.user(user) != nullptr)
+    add(fmt::format(
+            "'{}' was created with Bitnami's well-known password and can log in from any host",
+            user),
+        "loopback_users." + user);
   for (const config::Plugin* plugin : legacy.ignored_plugins)
     if (std::ranges::count(enabled_plugins, plugin) == 0)
       add(fmt::format("{} in enabled_plugins is ignored", plugin->name), plugin->key("enabled"));

@@ -185,7 +185,8 @@ def test_bitnamis_variables_form_a_cluster(workshop):
     def start(host, **more):
         return workshop.start(
             f"--network={network}", f"--network-alias={host}",
-            *variables(RABBITMQ_NODE_NAME=f"rabbit@{host}", RABBITMQ_ERL_COOKIE="shared", **more))
+            *variables(RABBITMQ_NODE_NAME=f"rabbit@{host}", RABBITMQ_ERL_COOKIE="shared",
+                       RABBITMQ_MANAGEMENT_ALLOW_WEB_ACCESS="true", **more))
 
     start("one", RABBITMQ_NODE_TYPE="stats").put(("user", "bitnami"))
     second = start("two", RABBITMQ_NODE_TYPE="queue-disc", RABBITMQ_CLUSTER_NODE_NAME="rabbit@one")

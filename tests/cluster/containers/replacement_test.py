@@ -93,6 +93,7 @@ def test_a_mounted_configuration_folder_keeps_guest_local_and_enables_streams(wo
 def test_bitnamis_volume_alone_creates_no_guest(workshop):
     node = workshop.start("--volume=/bitnami/rabbitmq/mnesia")
     assert node.exec("rabbitmqctl", "-s", "list_users").split() == ["user", "[administrator]"]
+    node.assert_refuses(("user", "bitnami"))
 
 
 def test_scripts_find_their_tools_and_log_line(workshop):

@@ -59,7 +59,7 @@ int main(int argc, char** argv, char** environment) try {
   const auto port = static_cast<std::uint16_t>(parsed->settings.management.port + 30);
   const ClientProtocol protocol{{.endpoints = {{"127.0.0.1", port}}, .log_name = "line"},
                                 line::connection_factory};
-  ClusterDefaults defaults(parsed->settings, parsed->report.image_restricts_guest);
+  ClusterDefaults defaults(parsed->settings, parsed->report);
   FailOnMarkedDeadLetter observer;
   Node node(defaults,
             {{protocol}, {std::make_shared<line::SlowBackend>()}, fail_on_marked_entry, &observer});

@@ -40,6 +40,18 @@ TEST(Bitnami, KeysThatOnlyStartLikeDefaultUserDoNotReplaceItsUser) {
   EXPECT_EQ(first_login(read_in_image({{"USERNAME", "a"}}, tags)), "a:bitnami");
 }
 
+TEST(Bitnami, TheDefaultPasswordWorksOnlyFromLoopback) {
+  const auto local = [](const BitnamiVariables& variables, const std::string& conf = "") {
+    return read_in_image(variables, conf).settings.loopback_users;
+  };
+  EXPECT_THAT(local({{"NODE_TYPE", "stats"}}), testing::ElementsAre("user"));
+  EXPECT_THAT(local({{"USERNAME", "a"}}), testing::ElementsAre("a"));
+  EXPECT_THAT(local({{"PASSWORD", "b"}}), testing::IsEmpty());
+  EXPECT_THAT(local({{"MANAGEMENT_ALLOW_WEB_ACCESS", "true"}}), testing::IsEmpty());
+  for (const char* conf : {"default_pass = b", "loopback_users = none", "loopback_users.a = false"})
+    EXPECT_THAT(local({{"USERNAME", "a"}}, conf), testing::IsEmpty()) << conf;
+}
+
 TEST(Bitnami, GuestCanBeKeptToLoopback) {
   EXPECT_THAT(read_in_image({{"USERNAME", "guest"}, {"MANAGEMENT_ALLOW_WEB_ACCESS", "false"}})
                   .settings.loopback_users,
