@@ -44,6 +44,9 @@ jobs:
           merge-multiple: true
       - run: deploy/release check "$GITHUB_REF_NAME"
       - run: .devcontainer/run deploy/build-packages
+        env:
+          DEBFULLNAME: ${{ github.actor }}
+          DEBEMAIL: ${{ vars.DEBEMAIL || format('{0}@users.noreply.github.com', github.actor) }}
       - run: deploy/release files build/devcontainer/packages
       - run: deploy/release image
       - run: deploy/release push

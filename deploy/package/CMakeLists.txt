@@ -57,9 +57,12 @@ install(FILES ${CMAKE_BINARY_DIR}/broker/web_files/licenses.txt RENAME web-ui-li
 install(FILES ../monitoring/alerts.yml ../monitoring/dashboard.json COMPONENT server
   DESTINATION share/warren/monitoring)
 
+execute_process(COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/maintainer OUTPUT_VARIABLE maintainer
+  OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+configure_file(debian/changelog changelog @ONLY)
 foreach(package tools server)
   install(FILES debian/copyright COMPONENT ${package} DESTINATION share/doc/warren-${package})
-  install(CODE "execute_process(COMMAND gzip -9nc ${CMAKE_CURRENT_SOURCE_DIR}/debian/changelog
+  install(CODE "execute_process(COMMAND gzip -9nc ${CMAKE_CURRENT_BINARY_DIR}/changelog
     OUTPUT_FILE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/share/doc/warren-${package}/changelog.gz\"
     COMMAND_ERROR_IS_FATAL ANY)" COMPONENT ${package})
 endforeach()

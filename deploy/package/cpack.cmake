@@ -3,7 +3,7 @@ set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME warren)
 set(CPACK_PACKAGE_VENDOR Warren)
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "")  # each package has its own
-set(CPACK_PACKAGE_CONTACT "the Warren maintainers <maintainers@example.org>")
+set(CPACK_PACKAGE_CONTACT "${maintainer}")
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_ALL tools server service)
 set(CPACK_COMPONENT_SERVICE_GROUP server)

@@ -161,3 +161,14 @@ def test_the_files_have_this_commits_packages_and_a_chart_that_names_the_image(t
     commit(tree, GIT_COMMITTER_DATE=f"{COMMITTED + 5} +0000")
     assert "on this commit" in run(tree, "deploy/release", "files", "build/packages", PATH=path,
                                    fails=True)
+
+
+@pytest.mark.parametrize(("variables", "expected"), [
+    ({}, "Git User <git@a.test>"),
+    ({"DEBFULLNAME": "Ann Lee", "DEBEMAIL": "ann@a.test"}, "Ann Lee <ann@a.test>"),
+    ({"DEBEMAIL": "Ann Lee <ann@a.test>"}, "Ann Lee <ann@a.test>")])
+def test_the_maintainer_is_whoever_builds_the_packages(tmp_path, variables, expected):
+    (tmp_path / ".gitconfig").write_text("[user]\nname = Git User\nemail = git@a.test\n")
+    script = shutil.copy(ROOT / "deploy/package/maintainer", tmp_path)
+    environment = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), **variables}
+    assert subprocess.check_output([script], env=environment, text=True).strip() == expected
