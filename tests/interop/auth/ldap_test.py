@@ -32,6 +32,7 @@ from management import Management
 from one_node import Node
 from port_blocks import module_ports
 from slapd import ALIASES, GROUPS, PASSWORD, PEOPLE, PLAIN_PORT, TLS_PORT, UNUSUAL_NAME, Slapd
+from web_session import WebSession
 
 SILENT_PORT = module_ports()
 SERVER = {"auth_ldap.servers.1": "127.0.0.1", "auth_ldap.port": PLAIN_PORT}
@@ -108,6 +109,16 @@ def test_an_outage_denies_and_ends_with_the_servers_return(node: Node, slapd: Sl
     slapd.stop()
     slapd.start()
     assert login(node, "anna", PASSWORD, "shop") == 200
+
+
+def test_guesses_from_the_same_address_do_not_end_a_web_session() -> None:
+    with running({**SIMPLE, "auth_ldap.queries.tags": "[{management, {constant, true}}]",
+                  "warren.login_limit.window_ms": 600_000}) as node:
+        session = WebSession(node.port + 1).sign_in(username="anna", password=PASSWORD)
+        for guess in range(10):
+            assert login(node, "anna", f"guess{guess}") == 403
+        assert session.ask("GET", "whoami").status == 200
+        assert "too many failed logins" in refusal(node, "anna", PASSWORD)
 
 
 def test_searches_follow_aliases() -> None:
