@@ -26,13 +26,13 @@ queue_numbers = itertools.count()
 class Worker:
     """A consumer on its own connection. It acknowledges only when it is told to."""
 
-    def __init__(self, cluster, node, queue, prefetch):
+    def __init__(self, cluster, node, queue, prefetch, **options):
         self.connection = cluster.connect(node, heartbeat=0)
         self.channel = self.connection.channel()
         self.channel.basic_qos(prefetch_count=prefetch)
         self.received = []  # (number, redelivered)
         self.tags = []
-        self.channel.basic_consume(queue, self.on_delivery)
+        self.channel.basic_consume(queue, self.on_delivery, **options)
 
     def on_delivery(self, _channel, method, _properties, body):
         self.received.append((int(body), method.redelivered))
@@ -70,7 +70,8 @@ def publish(cluster, node, queue, numbers):
         channel = connection.channel()
         channel.confirm_delivery()
         for number in numbers:
-            channel.basic_publish("", queue, str(number).encode())
+            channel.basic_publish("", queue, str(number).encode(),
+                                  pika.BasicProperties(headers={"n": number}))
 
 
 def new_queue(cluster, messages, arguments=QUORUM, **options):
@@ -233,6 +234,34 @@ class TestWithDefaults:
         assert survivor.channel.queue_declare(queue, passive=True).method.message_count == 0
         holder.close()
         survivor.close()
+
+    @pytest.mark.slow
+    @pytest.mark.parametrize("kind", ["filtered", "exclusive", "single-active"])
+    def test_the_disconnected_timeout_holds_for_every_kind_of_consumer(self, cluster, kind):
+        queue, leader, other = new_queue(cluster, 3, {
+            "x-consumer-disconnected-timeout": 50000, "x-max-length": 3,
+            "x-single-active-consumer": kind == "single-active"})
+        holder = Worker(cluster, leader, queue, 3, exclusive=kind == "exclusive",
+                        arguments={"x-filter": "n = 1"} if kind == "filtered" else {})
+        holder.receive(1)
+        let_marks_settle()
+        cluster.hang(leader)
+        try:
+            if kind == "exclusive":
+                with pytest.raises(pika.exceptions.ChannelClosedByBroker, match="exclusive use"):
+                    Worker(cluster, other, queue, 2)
+                return
+            survivor = Worker(cluster, other, queue, 2)
+            if kind == "filtered":
+                assert [number for number, _ in survivor.receive(2)] == [0, 2]
+            else:
+                publish(cluster, other, queue, range(10))
+                wait_until(lambda: survivor.channel.queue_declare(
+                    queue, passive=True).method.message_count == 3, 10)
+            survivor.close()
+        finally:
+            cluster.unhang(leader)
+            holder.close()
 
     def test_an_auto_delete_queue_goes_with_the_node_that_led_and_consumed_it(self, cluster):
         queue, leader, other = new_queue(cluster, 1, {}, auto_delete=True)

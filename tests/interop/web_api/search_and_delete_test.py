@@ -197,3 +197,9 @@ def test_warrenctl_searches_and_changes_messages(cluster, channel, name):
     ctl("delete_messages", name, *(row["id"] for row in found))
     with pytest.raises(AssertionError, match="1 of 1 messages were not changed"):
         ctl("delete_messages", name, found[0]["id"])
+
+
+def test_the_longest_delay_is_listed_with_the_last_date(cluster, channel, name):
+    channel.queue_declare(name, durable=True)
+    publish(channel, name, "never", **{"x-delay": 2**63 - 1})
+    assert "9999-12-31T23:59:59Z" in cluster.ctl(2, "list_delayed_messages", name)

@@ -20,6 +20,11 @@ class SuspensionTest : public testing::Test, public FailureRecords {
       return false;
     });
   }
+  void crash_as_leader(Suspension process) {
+    process.begin_leader_work();
+    stored_ = *running_;
+    process.end_leader_work();
+  }
 
   static constexpr Step entry{raft::Index(9), raft::Term(2)};
   static constexpr Step snapshot{raft::Index(5), raft::Term(2), true};
@@ -77,6 +82,22 @@ TEST_F(SuspensionTest, ACommandOfALaterLeaderShowsThatTheEntryHasSucceededThere)
   EXPECT_TRUE(process.current()->never_succeeded);
   process.on_ignored({raft::Term(3), raft::Index(12), raft::EntryKind::command, nullptr});
   EXPECT_FALSE(process.current()->never_succeeded);
+}
+
+TEST_F(SuspensionTest, TwoCrashesOfALeaderPreventLeadingAndRepairsForAWhile) {
+  crash_as_leader(restart());
+  EXPECT_TRUE(restart().may_lead());
+  restart().attempt(entry, [] { return true; });
+  crash_as_leader(restart());
+  Suspension process = restart();
+  process.tick(BootTime(1));
+  EXPECT_FALSE(process.may_lead());
+  process.begin({.index = entry.index, .is_leading = true});
+  process.tick(Suspension::leader_crash_memory);
+  EXPECT_FALSE(process.takes_snapshots());
+  process.tick(Suspension::leader_crash_memory + BootTime(1));
+  EXPECT_TRUE(process.takes_snapshots());
+  EXPECT_TRUE(restart().may_lead());
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "broker/queue/recovery/failover_hold.h"
 
 #include "tests/unit/broker/queue/fixture.h"
+#include "tests/unit/broker/queue/odd_entries.h"
 
 namespace warren::queue {
 namespace {
@@ -14,17 +15,26 @@ class FailoverHoldTest : public testing::Test {
 
   void fail_over(const Settings& settings = {}, int messages = 5) {
     world.dispatcher.marks().enable_exact_marks();
+    world.dispatcher.marks().enable_consumer_marks();
     world.now = 100s;
     world.lead(1);
     world.attach(session_a);
     world.machine.create(orders, settings, world.effects);
     world.publish_many(orders, messages);
-    world.consume(session_a, 1, orders, 2);
+    world.dispatcher.add_consumer(session_a, holder);
     held = world.run().handouts;
     ASSERT_EQ(held.size(), 2u);
+    world.dispatcher.end_term();
+    world.machine = copy_by_snapshot(world.machine);
     world.lead(2);
     elected = world.now;
+    if (holder.exclusive) return world.attach(session_b);
     world.attach(session_b, {claim(9, {}, 0)});
+  }
+  ConsumeVerdict consume_after(std::int64_t milliseconds) {
+    world.pass(milliseconds);
+    world.consume(session_b, 10, orders);
+    return world.run().consumes.at(0).verdict;
   }
   static Claim claim(std::uint64_t number, const std::vector<Handout>& handouts,
                      std::uint32_t prefetch) {
@@ -48,7 +58,8 @@ class FailoverHoldTest : public testing::Test {
     return ordinals;
   }
 
-  World world;
+  World world{{}, select_odd_entries};
+  Consumer holder = claim(1, {}, 2).consumer;
   std::vector<Handout> held;
   BootTime elected{0};
   const Ordinals none, all{0, 1, 2, 3, 4};
@@ -175,6 +186,47 @@ TEST_F(FailoverHoldTest, AnUnchangedLeaderAlsoReturnsTheMessagesOfARefusingNodeA
   EXPECT_EQ(delivered_after(10), none);
   report(0ms, true, std::nullopt);
   EXPECT_EQ(delivered_after(0), (Ordinals{0, 1}));
+}
+
+TEST_F(FailoverHoldTest, LimitsApplyWhileASingleActiveConsumerIsAwaited) {
+  Settings settings{.single_active = true, .disconnected_timeout_ms = 10'000};
+  settings.message_ttl_ms = 3000;
+  settings.max_length = 3;
+  fail_over(settings, 2);
+  world.publish_many(orders, 6);
+  EXPECT_EQ(delivered_after(2000), none);
+  EXPECT_EQ(world.dispatcher.counts(orders).ready, 3u);
+  EXPECT_EQ(delivered_after(1000), none);
+  EXPECT_EQ(world.dispatcher.counts(orders).ready, 0u);
+  world.attach(session_a, {claim(1, held, 2)});
+  EXPECT_EQ(world.reply.renewed.size(), 2u);
+}
+
+TEST_F(FailoverHoldTest, OnlyTheMessagesThatAFilterSelectedAreReserved) {
+  holder.filter = "odd";
+  fail_over({.disconnected_timeout_ms = 10'000});
+  EXPECT_EQ(delivered_after(2000), (Ordinals{0, 2, 4}));
+  EXPECT_EQ(delivered_after(7999), none);
+  EXPECT_EQ(delivered_after(1), (Ordinals{1, 3}));
+}
+
+TEST_F(FailoverHoldTest, ExclusiveUseLastsForTheTimeout) {
+  holder.exclusive = true;
+  fail_over({.disconnected_timeout_ms = 10'000});
+  EXPECT_EQ(consume_after(9999), ConsumeVerdict::exclusive_use);
+  EXPECT_EQ(consume_after(1), ConsumeVerdict::ok);
+}
+
+TEST_F(FailoverHoldTest, ACancelledExclusiveConsumerExcludesNobodyAfterAFailover) {
+  holder.exclusive = true;
+  fail_over({.disconnected_timeout_ms = 10'000});
+  world.attach(session_a, {{holder, orders, false, {}, {}}});
+  world.run();
+  world.dispatcher.cancel_consumer(session_a, holder.number, world.now);
+  world.run();
+  world.lead(3);
+  world.attach(session_b);
+  EXPECT_EQ(consume_after(2000), ConsumeVerdict::ok);
 }
 
 }  // namespace

@@ -65,5 +65,13 @@ TEST_F(CommitPlanTest, PreparedMessagesMustAllGoToThePrimary) {
   EXPECT_FALSE(options_at(4));
 }
 
+TEST_F(CommitPlanTest, PhasesCannotOrderLargeBodiesFromBothSidesOfAMove) {
+  publish(first).upload = queue::upload_of(1, 1);
+  publish(second);
+  EXPECT_TRUE(keeps_order_in_phases(tx));
+  publish(second).upload = queue::upload_of(1, 2);
+  EXPECT_FALSE(keeps_order_in_phases(tx));
+}
+
 }  // namespace
 }  // namespace warren::service

@@ -151,6 +151,26 @@ TEST_F(UnansweredDeclares, AnMqttQueueIsDeletedAlthoughItsCommandCannotBeRepeate
   EXPECT_FALSE(exists("q"));
 }
 
+TEST_F(UnansweredDeclares, ADurableQueueEndsWithItsNodeOnlyUntilItsNameIsKnown) {
+  definitions.apply(catalog::RaiseLevel{catalog::Level(5)});
+  const auto declare_unnamed = [this](const std::string& name) {
+    const auto answered = std::make_shared<bool>(false);
+    define_unnamed_queue(definitions,
+                         {.vhost = "/", .name = name, .durable = true, .node = NodeId(1)}, answered,
+                         [answered](const auto& outcome) { *answered = outcome.has_value(); });
+  };
+  declare_unnamed("amq.gen-known");
+  definitions.recover();
+  declare_unnamed("amq.gen-unknown");
+  for (const auto& [command, done] : definitions.pending)
+    definitions.apply(command);
+  ASSERT_TRUE(exists("amq.gen-unknown"));
+  definitions.apply(
+      catalog::NodeDead{NodeId(1), definitions.catalog()->node(NodeId(1))->incarnation});
+  EXPECT_FALSE(exists("amq.gen-unknown"));
+  EXPECT_TRUE(exists("amq.gen-known"));
+}
+
 }  // namespace
 }  // namespace warren::service
 
