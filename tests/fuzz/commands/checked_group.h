@@ -58,7 +58,12 @@ class CheckedGroup {
     const Bytes blob = queue_group::encode_batch(CatalogIndex(1), commands);
     CHECK(queue_group::decode_batch(blob).has_value());
     const BatchNumber number = ++senders_[0].batch;
-    apply({.batches = {{session(), number, number.previous(), verdicts, blob}}});
+    queue_group::QueueEntry entry{
+        .batches = {{session(), number, number.previous(), verdicts, blob}}};
+#ifdef WARREN_HAS_KAFKA_TRANSACTIONS
+    entry.refuses_producers = std::exchange(refusing_, {});
+#endif
+    apply(std::move(entry));
   }
   // A leader proposes entries for as long as anything is due.
   void pass_time(std::uint64_t jump_ms) {
@@ -69,6 +74,7 @@ class CheckedGroup {
       apply({});
     }
   }
+  void refuse_next_producer(QueueId stream) { refusing_ = {stream}; }
   void switch_session() { std::swap(senders_[0], senders_[1]); }
   void end_session() {
     apply({.ended = {session()}});
@@ -147,6 +153,7 @@ class CheckedGroup {
   }
 
   Choices& choices_;
+  std::vector<QueueId> refusing_;
   queue_group::SnapshottedGroup replicas_;
   std::array<Sender, 2> senders_{{{{NodeId(1), Incarnation(1)}}, {{NodeId(2), Incarnation(1)}}}};
 };

@@ -42,6 +42,7 @@ class StreamTransactions {
         draw_transaction(draw, before.value_or(log::ProducerTransaction{
                                    producer_id, producer.ended.epoch, producer.ended.number + 1}));
     const bool is_marker = draw.one_in(6), commits = is_marker && draw.one_in(2);
+    if (!is_marker && group.state().applied().value % 8 == 0) group.refuse_next_producer(stream.id);
     if (is_marker) {
       const auto marker = records::kafka::make_marker(id, commits, draw.number());
       group.send({publish(stream, marker.body, marker.native)});

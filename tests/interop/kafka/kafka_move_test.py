@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 from certificates import Authority
-from house import MoveCommand
+from house import MoveCommand, Place
 from kafka_client import (
     ERROR,
     FETCH,
@@ -372,3 +372,60 @@ def test_tls_and_a_password_file(old: Side, new: Side, authority: Authority, tls
     (tmp_path / "password").write_text("guest\n")
     move(old, new, "--source-password-file", str(tmp_path / "password"), uri=trusted)
     assert new.contents("t") == old.contents("t")
+
+
+def test_a_dry_run_shows_its_plan_without_the_groups(old: Side, new: Side) -> None:
+    name = "__consumer_offsets"
+    old.api.do("PUT", f"stream/super-streams/{old.vhost}/{name}", {"partitions": 2})
+    old.api.do("DELETE", f"queues/{old.vhost}/{name}-0")
+    output = move(old, new, "--dry-run", "--topics", "^t$", "--timeout", "1", status=INCOMPLETE)
+    assert "The plan lacks the groups" in output
+    assert "Topic 't': 1 partitions" in output
+
+
+def test_compaction_does_not_hide_a_truncation(old: Side, new: Side,
+                                               tmp_path: pathlib.Path) -> None:
+    def write(topic: str, *values: bytes) -> None:
+        for value in values:
+            old.client.produce(topic, 0, [Record(value, value[:1])])
+
+    topics = ("truncated", "intact")
+    for topic in topics:
+        old.client.create_topic(topic, 1, {"cleanup.policy": "compact",
+                                           "min.cleanable.dirty.ratio": "0"})
+    old.cluster.ctl(1, "backup", "--share", "100", str(tmp_path))
+    for topic in topics:
+        write(topic, b"a1", b"b1")
+    copy_and_kill(old, new)
+    old.change(DELETE_TOPICS, names=["truncated"])
+    old.cluster.ctl(1, "restore", "--vhost", old.vhost, "--topic", "truncated", str(tmp_path))
+    write("truncated", b"a2", b"b2")
+    for topic in topics:
+        write(topic, b"b3", b"c3")
+    wait_until(lambda: [len(old.contents(topic)[0][2]) for topic in topics] == [3, 3])
+    output = move(old, new, status=INCOMPLETE)
+    assert "'truncated' is not migrated: Kafka has lost or replaced" in output
+    assert "'intact' is not migrated" not in output
+
+
+def test_a_move_between_warrens_keeps_starts_and_groups(old: Side) -> None:
+    old.client.create_topic("emptied", 2)
+    old.client.produce("emptied", 1, [b"0", b"1", b"2"])
+    old.change(DELETE_RECORDS, topics=one_partition("emptied", 1, offset=3))
+    old.client.commit("a/b", "emptied", 1, 3, "note")
+    port = old.cluster.port(1)
+    with KafkaCluster(nodes=1, settings=["cluster_name=second"]) as second:
+        api = Management(second.port(1) + HTTP_OFFSET)
+        Place(second.port(1), api.port, old.vhost).make()
+        with KafkaClient(second.kafka_address(1)).log_in(f"{old.vhost}:guest") as client:
+
+            def offset_after_move(at_source: int) -> int:
+                old.client.commit("g", "t", 0, at_source)
+                second.ctl(1, "move_from", Place(port, old.api.port, old.vhost).uri, "--no-wait")
+                return client.committed("g", "t", 0)[0]
+
+            assert [offset_after_move(2), offset_after_move(1)] == [2, 1]
+            assert Side(second, old.vhost, api, client).bounds("emptied") == [(0, 0), (3, 3)]
+            assert client.committed("a/b", "emptied", 1) == (3, "note")
+            client.commit("g", "t", 0, 2)
+            assert offset_after_move(0) == 2

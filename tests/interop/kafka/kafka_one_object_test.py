@@ -7,7 +7,7 @@ import pika
 import pytest
 import timing
 from amqp10_peer import symbol
-from kafka_client import FETCH, KafkaClient, one_partition
+from kafka_client import CREATE_TOPICS, FETCH, KafkaClient, one_partition
 from kafka_cluster import KafkaCluster
 from kafka_peer import Record
 from management import Management
@@ -236,15 +236,25 @@ def test_other_overlaps_are_allowed_and_reported(api, kafka, user, name):
     assert f"'{name}-1' in vhost '/' for user '{name}'" in reported()
 
 
-def test_a_route_that_is_older_than_its_topic_is_reported(api, kafka, user, name):
-    for number, topic in ((8, f"{name}-2025"), (9, name)):
-        for kind, key in (("exchanges", "alternate-exchange"),
-                          ("queues", "x-dead-letter-exchange")):
-            user.do("PUT", f"{kind}/%2F/{name}-{number}",
-                    {"type": "direct", "durable": True, "arguments": {key: topic}})
-        kafka.create_topic(topic)
+@pytest.mark.parametrize(("kind", "key"), [("exchange", "alternate-exchange"),
+                                           ("queue", "x-dead-letter-exchange")])
+def test_no_route_reaches_a_later_topic_without_permission(api, kafka, user, name, kind, key):
+    def declare(client, number, topic):
+        return client.ask("PUT", f"{kind}s/%2F/{name}-{number}",
+                          {"type": "direct", "durable": True, "arguments": {key: topic}}).status
+
+    foreign = f"{name}-2025"
+    assert declare(user, 8, foreign) == declare(user, 9, name) == 201
+    kafka.create_topic(name)
+    [refused] = kafka.call(CREATE_TOPICS, 2, topics=[{"name": foreign, "partitions": 1}]).topics
+    assert refused.error == POLICY_VIOLATION
+    assert f"{kind} '{name}-8' would route" in refused.message
+    user.do("DELETE", f"{kind}s/%2F/{name}-8")
+    assert declare(user, 8, foreign) == 401
+    kafka.create_topic(foreign)
+    assert declare(api, 8, foreign) == 201
     report = "".join(row["problem"] for row in api.get("warren/security-check"))
-    assert all(f"through {kind} '{name}-8'" in report for kind in ("exchange", "queue"))
+    assert f"through {kind} '{name}-8'" in report
     assert f"{name}-9" not in report
 
 

@@ -108,6 +108,13 @@ def test_a_marker_for_one_partition_aborts_the_whole_transaction(cluster, peer, 
     assert_aborted_with_an_audit_line(cluster, writer, topic)
 
 
+def test_an_abort_by_a_new_producer_is_audited(cluster, peer, writer, topic, name):
+    for _ in range(2):
+        TransactionalProducer(peer(2), name)
+    assert_aborted_with_an_audit_line(cluster, writer, topic)
+    assert cluster.log(2).count(f"abort Kafka transaction '{name}'") == 1
+
+
 def test_warrenctl_lists_and_aborts_it(cluster, api, writer, topic, name):
     def rows(*options):
         return fields(listed(cluster, "list_kafka_transactions", *options, name),

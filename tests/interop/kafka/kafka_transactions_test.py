@@ -309,3 +309,17 @@ def test_a_transaction_survives_its_coordinator(cluster, peer, producer, kill, c
     client.commit_transaction(timing.HANG_S)
     for partition in range(3):
         await_values(peer(victim % 3 + 1), topic, [b"kept"], partition)
+
+
+def test_a_batch_above_the_size_limit_outlives_its_marker(peer, create_topic, api, name):
+    topic = create_topic(1, {"retention.bytes": "10"})
+    writer = TransactionalProducer(peer(), name)
+
+    def bounds():
+        [row] = api.get(f"warren/kafka/topics/%2F/{topic}/partitions")
+        return row["first_offset"], row["end_offset"]
+
+    for _ in range(2):
+        offset = writer.send(topic, 0, [bytes(1000)])
+        writer.commit()
+        wait_until(lambda first=offset: bounds() == (first, first + 2))

@@ -19,7 +19,7 @@ from warren_cluster import CTL, HTTP_OFFSET, wait_until
 EPOCH_END = Api(23, NEVER, [by_topic(("current", INT32, "0+", -1), ("epoch", INT32))],
                 [THROTTLE, ("topics", [("name", STRING), ("partitions", [
                     ERROR, ("index", INT32), ("epoch", INT32), ("end", INT64)])])])
-NOT_LEADER, LOADING, FENCED = 6, 14, 74
+UNKNOWN_TOPIC, NOT_LEADER, LOADING, FENCED = 3, 6, 14, 74
 SETTINGS = ["kafka.advertised_host=127.0.0.1", "kafka.group_initial_rebalance_delay=0"]
 
 
@@ -224,3 +224,26 @@ def test_the_epochs_rise_in_a_new_cluster_and_in_a_forced_recovery(cluster, clie
             assert epoch_end(other, name).epoch > restored
             assert [epoch_end(other, name, epoch).end for epoch in (first, restored)] == [2, 5]
             assert other.committed(name, name, 0)[0] == 5
+
+
+def test_a_running_consumer_reads_a_recreated_topic_from_its_start(cluster, client, name, consumer):
+    client.create_topic(name)
+    client.produce(name, 0, [b"old"] * 5)
+    old_epoch = epoch_end(client, name).epoch
+    reader = consumer({"enable.auto.commit": False})
+    reader.assign([TopicPartition(name, 0, 0)])
+    values_from(reader, 5)
+    reader.pause(reader.assignment())
+    delete(cluster, name)
+    for topic in (name, f"{name}.other"):
+        client.create_topic(topic)
+    new = [b"%d" % number for number in range(9)]
+    client.produce(name, 0, new)
+    reader.resume(reader.assignment())
+    assert values_from(reader, 1)[0] == new[0]
+    assert epoch_end(client, f"{name}.other").epoch == old_epoch
+
+    member = Member(client, name, name)
+    member.join_alone()
+    assert member.commit(5, epoch=old_epoch) == UNKNOWN_TOPIC
+    assert member.commit(5, epoch=epoch_end(client, name).epoch) == 0

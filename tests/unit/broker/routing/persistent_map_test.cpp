@@ -61,6 +61,25 @@ void compare_with_model(int keys, int steps) {
   expect_same(map, model);
 }
 
+TEST(PersistentMap, ChangesInPlaceSpareEveryCopy) {
+  std::mt19937_64 random(1);
+  PersistentMap<Item, Traits> map, copy;
+  std::map<std::string, int> model, copied;
+  for (int step = 0; step < 20'000; ++step) {
+    const std::string name = std::to_string(random() % 2000);
+    if (random() % 3 == 0) {
+      EXPECT_EQ(map.erase(name), model.erase(name) == 1);
+    } else {
+      map.put(Item{name, step});
+      model[name] = step;
+    }
+    if (random() % 300 != 0) continue;
+    expect_same(copy, copied);
+    copy = map;
+    copied = model;
+  }
+}
+
 TEST(PersistentMap, AgreesWithAnOrdinaryMap) {
   compare_with_model<PersistentMap<Item, Traits>>(2000, 20000);
 }

@@ -46,6 +46,18 @@ TEST_F(LeaderEpochsTest, RiseWhateverTheClockSays) {
   EXPECT_EQ(epochs("new-0").end_of(3), (End{3, Ordinal()}));
 }
 
+TEST_F(LeaderEpochsTest, RiseOnlyForTheNameOfADeletedStream) {
+  ok(DeleteQueue{id()});
+  for (const char* name : {"t-0", "other"})
+    ok(DeclareQueue{.vhost = "/",
+                    .name = name,
+                    .durable = true,
+                    .arguments = {{"x-queue-type", "longstr", "stream"}}});
+  EXPECT_EQ(epochs().end_of(0), (End{0, Ordinal()}));
+  EXPECT_EQ(epochs("other").current(), 0);
+  EXPECT_EQ(restore(Stamp(1), 9), 2);
+}
+
 TEST_F(LeaderEpochsTest, EndWhereTheNextOneThatSurvivesBegins) {
   restore(time_of(50), 15, {{}, {5, Ordinal(10)}, {8, Ordinal(20)}});
   EXPECT_EQ(epochs().end_of(0), (End{0, Ordinal(10)}));
