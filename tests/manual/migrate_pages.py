@@ -28,7 +28,10 @@ def write_rabbitmq_conf(hosts):
 
 def start_both_brokers(hosts):
     try:
-        rabbit = hosts.others.enter_context(rabbitmq42.RabbitMQ(RABBIT_PORT))
+        rabbit = hosts.others.enter_context(rabbitmq42.RabbitMQ(
+            RABBIT_PORT, ["rabbitmq_stream_management"],
+            f"stream.listeners.tcp.default = 127.0.0.1:{RABBIT_PORT + 3}\n"
+            "stream.advertised_host = 127.0.0.1\n"))
     except Unavailable as reason:
         pytest.skip(str(reason))
     variables = [f"{name}={value}" for name, value in rabbit.environment().items()

@@ -85,7 +85,7 @@ def test_a_migration_names_what_a_released_version_cannot_keep(fleet: Fleet) -> 
         uri = f"amqp://guest:guest@{source.host}:{source.port}"
         return str(target.ready().ctl("move_from", "--no-wait", uri, code=code))
 
-    move(older, newer, 0)
+    move(older, newer, 0 if released.LEVEL >= 4 else 65)  # Older ones do not tell the times.
     assert Management(newer.port + HTTP_OFFSET).get(f"{offsets}?columns=consumer,offset") == [
         {"consumer": "app", "offset": 3}]
     check_it_continues(newer, old)

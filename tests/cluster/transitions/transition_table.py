@@ -118,7 +118,7 @@ def move(state: State, _: list[Node], pool: BrokerPool) -> Broker:
     topics = pool.folder() / "topics"
     topics.write_text("\n".join(state.retained_topics), encoding="utf-8")
     target.ctl("move_from", f"amqp://guest:guest@127.0.0.1:{state.broker.port}", "--grace", 0,
-               "--retained-topics", topics)
+               "--retained-topics", topics, "--allow-degraded")  # RabbitMQ has no stream plugin.
     return target
 
 

@@ -170,7 +170,7 @@ def test_consumers_get_what_rabbitmq_would_have_given_them(places: Places) -> No
     old, new, kept = places
     for place in (old, kept):
         fill(place)
-    move(old, new)
+    assert "read only once" not in move(old, new, "--allow-degraded")
     for kind in KINDS:
         assert read_amqp091(new, f"{kind} amqp091") == read_amqp091(kept, f"{kind} amqp091"), kind
         expected = read_amqp10(kept, f"{kind} amqp10")
@@ -192,7 +192,7 @@ def test_amqp10_messages_stay_intact_between_warrens_and_back(places: Places) ->
         further = Place(other.wait().port, other.port + 1, old.vhost)
         move(new, further)
         old.await_no_clients()
-        assert "x-original-routing-key" in move(further, old)
+        assert "x-original-routing-key" in move(further, old, status=65)
     back, expected = (read_amqp10(place, "classic amqp10") for place in (old, kept))
     assert [one["bare"] for one in back] == [one["bare"] for one in expected]
     assert back[1]["annotations"][0]["x-original-routing-key"] == "both"

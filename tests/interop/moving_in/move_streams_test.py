@@ -171,7 +171,7 @@ def test_the_way_back_translates_offsets_and_keeps_sequences(places: Places) -> 
     new.store("late", 5)
     new.store("early", 1)
     for count in (7, 0):
-        assert f"Done: {count} messages" in move(new, old)
+        assert f"Done: {count} messages" in move(new, old, 0, "--allow-degraded")
     rest = [b"red", b"e", b"f", large, b"end"]
     assert list(old.records(b"end").values()) == [b"a", b"b", b"c", b"d", *rest]
     assert old.tracking()["offsets"]["late"] == 6
@@ -198,7 +198,7 @@ def test_a_killed_copy_resumes_without_doubles_in_both_directions(places: Places
             mover.says("Moving the messages")
             destination.chunks(bodies[-60])
             mover.process.send_signal(signal.SIGKILL)
-        move(source, destination)
+        move(source, destination, 0, *(["--allow-degraded"] if destination is places[0] else []))
         assert list(destination.records(bodies[-1]).values()) == bodies
         assert destination.resumed("reader", bodies[-1]) == source.resumed("reader", bodies[-1])
         assert destination.tracking()["writers"]["shop"] == len(bodies)
@@ -289,7 +289,7 @@ def test_record_batches_leave_without_their_deleted_records(places: Places) -> N
         old = StreamPlace(other.wait().port, other.port + 1, warren.vhost, other.port + 3)
         fill_with_record_batches(old)
         for count in (3, 0):
-            assert f"Done: {count} messages" in move(old, rabbit)
+            assert f"Done: {count} messages" in move(old, rabbit, 0, "--allow-degraded")
         copies = rabbit.read("s", b"end", True)
         assert [one.body for one in copies] == [b"a", b"b", b"end"]
         assert copies[0].properties.headers["x-message-key"] == "key"

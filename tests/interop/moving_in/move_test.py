@@ -27,8 +27,8 @@ def node() -> Iterator[Node]:
         yield one.wait()
 
 
-def move(source: Place, destination: Place) -> str:
-    with Mover(source, destination, "--no-wait") as mover:
+def move(source: Place, destination: Place, *options: str) -> str:
+    with Mover(source, destination, "--no-wait", *options) as mover:
         mover.succeeds()
     return mover.output
 
@@ -219,7 +219,7 @@ def test_a_killed_move_goes_on_and_marks_what_comes_twice(places: Places, kind: 
             assert mover.end() == status and TURN not in mover.output, mover.output
         if stop == signal.SIGINT and kind == "quorum":
             wait_until(lambda: old.count("q") + arrived() == count + 1, what="each message once")
-    move(old, new)
+    move(old, new, *(["--allow-degraded"] if kind == "stream" else []))
     got = new.read("q", b"%d" % count, kind == "stream")
     assert [int(one.body) for one in got if not one.method.redelivered] == sorted(
         {int(one.body) for one in got if not one.method.redelivered})
