@@ -34,8 +34,7 @@ set(live_move PYTEST cluster/transitions/live_move_long.py)
 warren_test(live_move_one_node ${live_move} --seeds 1..6 -k one_node SHARDS migration)
 warren_test(live_move_three_nodes ${live_move} --seeds 1..4 -k three_nodes SHARDS migration)
 
-# In a shorter run, the caches are still filling.
-warren_test(soak SCRIPT cluster/soak/soak.py --minutes 60 SHARDS soak)
+warren_test(soak SCRIPT cluster/soak/soak.py RELEASED SHARDS soak)
 
 warren_test(survival_long SCRIPT cluster/survival.py --rounds 2 SHARDS faults)
 warren_test(survival_tls SCRIPT cluster/survival_short.py ENV WARREN_TEST_TLS=1 SHARDS faults)

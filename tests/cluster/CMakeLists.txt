@@ -7,7 +7,8 @@ add_subdirectory(power_cut)
 warren_test(cluster_released_program SCRIPT released.py SHARDS upgrades
   PROPERTIES FIXTURES_SETUP released RUN_SERIAL ON COST 2000)
 
-warren_test(cluster_checkers PYTEST checks_test.py soak/growth_test.py ../support)
+warren_test(cluster_checkers PYTEST checks_test.py soak/growth_test.py soak/soak_checks_test.py
+  ../support)
 foreach(suite failover failover_test moves storage)
   warren_test(cluster_${suite} PYTEST ${suite} FOUR_REACTORS PROPERTIES COST 100)
 endforeach()

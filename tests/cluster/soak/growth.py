@@ -1,13 +1,13 @@
 """Measures what a node uses, and decides whether that grows.
 
-Memory and disk use rise and fall with every flush, and fall with every restart. The level of a
-period is therefore its 90th percentile. The first quarter of a run fills the caches, so the last
-quarter is compared with the second.
+Memory and disk use rise and fall with every flush. The level of a period is therefore its 90th
+percentile. For CPU it is the median, because compactions come in bursts. The first quarter of a run
+fills the caches, so the last quarter is compared with the second.
 """
 
 import contextlib
 import os
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -18,31 +18,49 @@ class Usage(NamedTuple):
     memory_mib: int
     descriptors: int
     disk_mib: int
+    cpu_per_message_us: int
 
 
-# Half a memory table, the clients of the other nodes, and one table file.
-TOLERANCE = Usage(memory_mib=32, descriptors=16, disk_mib=64)
+PERCENTILES = Usage(90, 90, 90, 50)
 
 
-def measure(pid: int, data: Path) -> Usage:
-    pages = int(Path(f"/proc/{pid}/statm").read_text().split()[1])
-    disk = 0
-    for folder, _, names in os.walk(data):
-        for name in names:
-            with contextlib.suppress(FileNotFoundError):  # deleted by a compaction
-                disk += Path(folder, name).stat().st_size
-    return Usage(pages * os.sysconf("SC_PAGESIZE") // MIB, len(os.listdir(f"/proc/{pid}/fd")),
-                 disk // MIB)
+class Meter:
+    def __init__(self, pid: int, data: Path, count_messages: Callable[[], int]) -> None:
+        self.process, self.data, self.count_messages = Path(f"/proc/{pid}"), data, count_messages
+        self.last = self.counters()
+
+    def counters(self) -> tuple[int, int]:
+        user, system = (self.process / "stat").read_text().rpartition(")")[2].split()[11:13]
+        return (int(user) + int(system)) * 10**6 // os.sysconf("SC_CLK_TCK"), self.count_messages()
+
+    def measure(self) -> Usage:
+        """The CPU time is that since the previous call."""
+        pages = int((self.process / "statm").read_text().split()[1])
+        disk = 0
+        for folder, _, names in os.walk(self.data):
+            for name in names:
+                with contextlib.suppress(FileNotFoundError):  # deleted by a compaction
+                    disk += Path(folder, name).stat().st_size
+        before, self.last = self.last, self.counters()
+        cpu_us, messages = (now - then for now, then in zip(self.last, before, strict=True))
+        return Usage(pages * os.sysconf("SC_PAGESIZE") // MIB, len(os.listdir(self.process / "fd")),
+                     disk // MIB, cpu_us // max(1, messages))
 
 
-def quarter_levels(samples: Sequence[Usage]) -> dict[str, list[int]]:
+def level(samples: Sequence[Usage]) -> Usage:
+    return Usage(*(sorted(values)[len(values) * percentile // 100] for values, percentile
+                   in zip(zip(*samples, strict=True), PERCENTILES, strict=True)))
+
+
+def quarter_levels(samples: Sequence[Usage]) -> list[Usage]:
     size = len(samples) // 4
     assert size, f"{len(samples)} samples are too few"
-    return {name: [sorted(values[at:at + size])[size * 9 // 10] for at in range(0, 4 * size, size)]
-            for name, values in zip(Usage._fields, zip(*samples, strict=True), strict=True)}
+    return [level(samples[at:at + size]) for at in range(0, 4 * size, size)]
 
 
 def findings(samples: Sequence[Usage]) -> list[str]:
-    return [f"{name} grew from {second} to {last}"
-            for name, (_, second, _, last) in quarter_levels(samples).items()
-            if last - second > getattr(TOLERANCE, name)]
+    _, second, _, last = quarter_levels(samples)
+    # Half a memory table, the clients that change nodes, one table file, and one more leadership.
+    tolerance = Usage(32, 16, 64, second.cpu_per_message_us // 4)
+    return [f"{name} grew from {before} to {after}" for name, before, after, allowed
+            in zip(Usage._fields, second, last, tolerance, strict=True) if after - before > allowed]

@@ -1,123 +1,174 @@
-"""Runs three nodes with TLS for hours, under a mixed load, churn and faults.
+"""Runs three nodes with clients of every protocol, churn, backups, moves and random faults.
 
-It fails if memory, descriptors or disk use grow, a confirmed message is lost, a node exits, or a
-client makes no progress between two faults. A restart would hide a leak, so the first node is only
-frozen and drained. A run of under an hour can fail because the caches are still filling.
+The nodes begin on the last release, and are upgraded under load. The run fails if a confirmed
+message is lost, a client stalls, a node ends by itself, or the first node keeps using more memory,
+descriptors, disk space or CPU per message. That node is not restarted after the upgrade.
 """
 
 import argparse
-import itertools
+import contextlib
+import logging
+import random
+import shutil
 import signal
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import import_paths
 import fleet
 import growth
-import pika
+import released
+import soak_backups
+import soak_churn
+import soak_kafka
+import soak_mqtt
+import soak_queues
+import soak_streams
 from certificates import Authority
-from soak_load import Load
+from soak_cluster import SoakCluster, random_faults
+from soak_load import STALL_S, Load, report
+from warren_cluster import wait_until
 
-RATE, LIGHT_RATE = 300, 3  # messages a second, each routed to five queues
-TLS_PORT_OFFSET = 10
-OUTAGE_S = 5
-FAULTS = [("kill", 2), ("freeze", 1), ("restart", 3), ("drain", 1), ("wipe", 2), ("kill", 3),
-          ("freeze", 3)]
+UPGRADE = [("upgrade", 2), ("upgrade", 3), ("upgrade", 1), ("roll back", 2), ("upgrade", 2)]
+UPGRADE_LIMIT_S = 15 * 60
+# In a shorter run, the caches and the streams are still filling.
+GROWTH_FROM_MINUTES = 60
+FAULTS_PER_BACKUP = 4
+SAMPLE_S = 5
+GROUPS = 8
+MOVABLE = [soak_backups.QUEUE, *(name for name, _, _ in soak_queues.QUEUES)]
 
 
 class Soak:
-    def __init__(self, nodes: fleet.Fleet, server: Path, ca: Authority, rate: float) -> None:
-        self.server = server
-        pair = ca.issue("node")
-        files = pair.settings("ssl_options") | pair.settings("cluster.tls")
-        for node in nodes.nodes:
-            node.common = [f"listeners.ssl.default = {node.host}:{node.port + TLS_PORT_OFFSET}",
-                           "cluster.tls = only", "prometheus.tcp.port = none",
-                           *(f"{key} = {path}" for key, path in files.items())]
-        self.nodes = nodes.start(3, fleet.SECRET, server=server)
-        self.samples: dict[str, list[growth.Usage]] = {node.name: [] for node in self.nodes}
-        tls = pika.SSLOptions(ca.client_context(), "localhost")
-        self.load = Load([pika.ConnectionParameters(node.host, node.port + TLS_PORT_OFFSET,
-                                                    ssl_options=tls) for node in self.nodes], rate)
+    def __init__(self, nodes: fleet.Fleet, folder: Path, seed: int, rest_s: float) -> None:
+        self.random, self.rest_s = random.Random(seed), rest_s
+        self.cluster = SoakCluster(nodes, Authority(folder / "ca"), released.server())
+        self.first = self.cluster.nodes[0]
+        self.load = Load(self.cluster.endpoints)
+        self.archive = soak_backups.Archive(self.first, nodes.nodes[3], folder / "backups")
+        self.began = time.monotonic()
 
-    def cause(self, fault: str, node: fleet.Node) -> None:
-        if fault == "freeze":
-            node.process.send_signal(signal.SIGSTOP)
-            time.sleep(OUTAGE_S)
-            node.process.send_signal(signal.SIGCONT)
-        elif fault == "drain":
-            node.ctl("drain")
-            time.sleep(OUTAGE_S)
-            node.ctl("revive")
-        else:
-            node.process.send_signal(signal.SIGTERM if fault == "restart" else signal.SIGKILL)
-            node.process.wait(120)
-            if fault == "wipe":
-                node.wipe()
-            time.sleep(OUTAGE_S)
-            node.start(server=self.server)
-        node.ready(180)
+    def observe(self) -> list[growth.Usage]:
+        """Checks the clients, and then samples the first node while nothing disturbs it."""
+        self.load.check(self.cluster.wait)
+        report("All clients work")
+        meter = growth.Meter(self.first.process.pid, self.first.data, self.load.messages)
+        samples = []
+        for _ in range(max(1, int(self.rest_s / SAMPLE_S))):
+            self.cluster.wait(SAMPLE_S)
+            samples.append(meter.measure())
+        # The next fault could release a client that has stalled meanwhile.
+        self.load.check(self.cluster.wait)
+        report(f"{self.load.messages()} messages, {growth.level(samples)}")
+        return samples
 
-    def observe(self, seconds: float) -> list[str]:
-        """Samples every node, and returns the clients that made no progress meanwhile."""
-        before = dict(self.load.progress)
-        deadline = time.monotonic() + seconds
-        while time.monotonic() < deadline:
-            time.sleep(2)
-            for node in self.nodes:
-                assert node.process.poll() is None, f"{node.name} has exited"
-                self.samples[node.name].append(growth.measure(node.process.pid, node.data))
-        return [name for name, count in before.items() if self.load.progress[name] == count]
+    @contextlib.contextmanager
+    def moving_queues(self) -> Iterator[None]:
+        api, targets = self.cluster.endpoints[0].api, {}
+        for name in self.random.sample(MOVABLE, 2):
+            path = f"queues/%2F/{name}/move"
+            group = (api.get(path)["group"] + self.random.randrange(GROUPS - 1)) % GROUPS + 1
+            report(f"Move {name} to group {group}")
+            api.do("PUT", path, {"group": group})
+            targets[path] = group
+        time.sleep(self.random.random() / 2)
+        yield
 
-    def run(self, seconds: float, fault_interval_s: float) -> list[str]:
-        self.load.start()
-        began = time.monotonic()
-        failures = []
-        for fault, number in itertools.cycle(FAULTS):
-            stalled = self.observe(min(fault_interval_s, seconds))
-            elapsed = time.monotonic() - began
-            failures += [f"{name} had stalled at {elapsed:.0f} s" for name in stalled]
-            print(f"{elapsed:5.0f} s: ({', '.join(growth.Usage._fields)}) =",
-                  *(tuple(samples[-1]) for samples in self.samples.values()), flush=True)
-            if elapsed >= seconds:
+        def has_moved(path: str) -> bool:
+            answer = api.ask("GET", path)
+            return (answer.status == 200
+                    and (answer.body["state"], answer.body["group"]) == ("none", targets[path]))
+
+        wait_until(lambda: all(map(has_moved, targets)), STALL_S, 0.5, f"the moves {targets}")
+
+    def upgrade(self) -> None:
+        for action, number in UPGRADE:
+            with self.moving_queues():
+                report(f"{action.capitalize()} node {number}")
+                self.cluster.install(number, is_released=action == "roll back")
+            self.observe()
+            if action == "roll back":
+                self.archive.back_up()
+        assert self.cluster.disabled_levels(), "there is no feature level to finalize"
+        self.first.ctl("enable_feature_flag", "all")
+        assert not self.cluster.disabled_levels()
+        elapsed = time.monotonic() - self.began
+        report(f"Finalized after {elapsed:.0f} s")
+        assert elapsed < UPGRADE_LIMIT_S, "the upgrade was too slow"
+
+    def cause_faults(self, until: float) -> list[growth.Usage]:
+        samples = self.observe()
+        for number, fault in enumerate(random_faults(self.random)):
+            with ThreadPoolExecutor(1) as pool:
+                backup = None
+                if number % FAULTS_PER_BACKUP == 0:
+                    self.archive.extend()
+                    backup = pool.submit(self.archive.back_up)
+                with self.moving_queues():
+                    report(str(fault))
+                    self.cluster.cause(fault)
+                if backup:
+                    backup.result()
+            samples += self.observe()
+            if time.monotonic() >= until:
                 break
-            print(f"{elapsed:5.0f} s: {fault} node {number}", flush=True)
-            self.cause(fault, self.nodes[number - 1])
-        failures += self.load.finish()
-        print(f"Completed: {self.load.progress}\nClient errors: {dict(self.load.errors)}")
-        for name, samples in self.samples.items():
-            print(f"{name}, by quarter: {growth.quarter_levels(samples)}")
-            failures += [f"{name}: {finding}" for finding in growth.findings(samples)]
-        return failures
+        return samples
+
+    def run(self, minutes: float) -> None:
+        self.archive.extend()
+        for clients in (soak_queues, soak_mqtt, soak_streams, soak_kafka, soak_churn):
+            clients.start(self.load)
+        self.observe()
+        self.upgrade()
+        soak_kafka.start_transactions(self.load)
+        soak_churn.add(self.load, soak_churn.transactional_ids, 5)
+        samples = self.cause_faults(self.began + minutes * 60)
+        self.load.finish(self.cluster.wait)
+        self.archive.check(self.first)
+        self.cluster.wait()
+        counts = {ledger.name: len(ledger.received) for ledger in self.load.ledgers}
+        report(f"No message was lost: {counts}")
+        if minutes < GROWTH_FROM_MINUTES:
+            report(f"Growth is not checked in a run of under {GROWTH_FROM_MINUTES} minutes")
+            return
+        report(f"{self.first.name}, by quarter: {growth.quarter_levels(samples)}")
+        assert not (findings := growth.findings(samples)), "; ".join(findings)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--minutes", type=float, default=120, help="the duration (default: 120)")
-    parser.add_argument("--fault-interval", type=float, default=180, metavar="SECONDS",
-                        help="the time between two faults (default: 180)")
-    parser.add_argument("--light", action="store_true",
-                        help=f"publish {LIGHT_RATE} messages a second instead of {RATE}")
-    parser.add_argument("--programs", type=Path, default=fleet.SERVER.parent, metavar="FOLDER",
-                        help="the folder of warren-server and warrenctl")
+    parser.add_argument("--minutes", type=float, default=90, help="the duration (default: 90)")
+    parser.add_argument("--fault-interval", type=float, default=60, metavar="SECONDS",
+                        help="the time from a recovery to the next fault (default: 60)")
+    parser.add_argument("--seed", type=int, default=random.randrange(1 << 30),
+                        help="chooses the faults and the moves (default: a new one)")
+    parser.add_argument("--keep", action="store_true",
+                        help="keep the nodes' logs and data, as after a failure")
     options = parser.parse_args()
+    try:
+        released.server()
+    except released.HistoryIsMissing as missing:
+        print(f"SKIPPED: {missing}")
+        return released.HISTORY_IS_MISSING
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("soak.py: ended by SIGTERM"))
-    fleet.CTL = options.programs / "warrenctl"
-    with (tempfile.TemporaryDirectory(prefix="warren-soak-") as folder,
-          fleet.Fleet(Path(folder)) as nodes):
-        failures = ["the run did not finish"]
+    logging.disable()  # The client libraries would log each lost connection at length.
+    folder = Path(tempfile.mkdtemp(prefix="warren-soak-"))
+    report(f"Running with --seed {options.seed} in {folder}")
+    with fleet.Fleet(folder) as nodes:
         try:
-            soak = Soak(nodes, options.programs / "warren-server", Authority(Path(folder, "ca")),
-                        LIGHT_RATE if options.light else RATE)
-            failures = soak.run(options.minutes * 60, options.fault_interval)
-        finally:
-            if failures:
-                print(nodes.logs(), *(f"FAILED: {one}" for one in failures), sep="\n", flush=True)
-    if not failures:
-        print("Passed: no growth, and no message lost.")
-    return 1 if failures else 0
+            Soak(nodes, folder, options.seed, options.fault_interval).run(options.minutes)
+        except Exception as failure:
+            print(nodes.logs())
+            report(f"FAILED with --seed {options.seed} in {folder}: {failure}")
+            raise
+    if not options.keep:
+        shutil.rmtree(folder)
+    report("Passed")
+    return 0
 
 
 if __name__ == "__main__":
