@@ -6,6 +6,7 @@ messages for the whole run, and get a few more before each backup.
 
 import itertools
 import random
+import re
 import signal
 from pathlib import Path
 
@@ -14,6 +15,11 @@ from soak_cluster import stop
 from soak_load import STALL_S, report
 
 QUEUE, STREAM = "archive", "archive-stream"
+# This queue is always full. A backup also has its delayed messages, and those that it was about to
+# drop. A restore then reports that the limit has dropped some, as the manual says.
+FULL_QUEUE_REPORT = re.compile(
+    r"\d+ messages were restored, but queue 'bounded' in virtual host '/' holds only 20\d of its "
+    r"2[01]\d messages, because of its length limit[^;\n]*\s*$")
 
 
 class Archive:
@@ -50,7 +56,12 @@ class Archive:
         self.run(self.node, "backup", "--keep", 2, "--share", 50)
         self.run(self.node, "verify_backup")
         self.spare.start("prometheus.tcp.port = none").ready(STALL_S)
-        self.run(self.spare, "restore")
+        try:
+            self.run(self.spare, "restore")
+        except AssertionError as failure:
+            if not (expected := FULL_QUEUE_REPORT.search(str(failure))):
+                raise
+            report(expected[0].strip())
         self.check(self.spare)
         stop(self.spare, signal.SIGTERM)
         self.spare.wipe()
