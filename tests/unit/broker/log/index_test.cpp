@@ -246,14 +246,25 @@ TEST(LogIndex, AReaderCanLoadEveryPageItself) {
   EXPECT_EQ(both.reads, 0u);
 }
 
-TEST(LogIndex, ALostPageEndsTheProcessWithAdvice) {
+TEST(LogIndex, ALostPageIsReportedAndLeavesAGap) {
   IndexAndModel both(2, 3);
   for (int i = 0; i < 20; ++i)
     both.push();
   both.restart();
   both.store.set_reader([](const std::string&) { return std::nullopt; });
-  EXPECT_DEATH(both.index.for_each(Ordinal(), [](const Row&) { return true; }),
-               "no other node has provided a copy");
+  EXPECT_EQ(both.store.damage(), "");
+  std::size_t rows = 0;
+  both.index.for_each(Ordinal(), [&rows](const Row&) { return ++rows > 0; });
+  EXPECT_TRUE(both.store.damage().contains("no other node has provided a copy"));
+  EXPECT_EQ(rows, 6u);  // the head, one cached page and the tail
+  EXPECT_FALSE(both.index.find(both.model[9].id));
+  const std::vector<RowChange> changes{{both.model[2].offset}, {both.model[9].offset}};
+  both.index.replace(changes, EntryIndex(99));
+  for (const std::size_t at : {0, 1, 3, 18, 19}) {
+    ASSERT_TRUE(both.index.front() == both.model[at]) << at;
+    both.index.pop_front();
+  }
+  EXPECT_TRUE(both.index.empty());
 }
 
 TEST(LogIndex, EqualMessagesTakeAboutOneByteEach) {

@@ -112,12 +112,14 @@ TEST(RecordDecoder, TheCopiesOfASubEntrysFilterValueAreBounded) {
   const StoredBatch batch = test::stored_batch(
       {{test::packed_entry(Compression::none, count, empty_records.size(), empty_records), value}});
   std::size_t seen = 0, bytes = 0;
-  ASSERT_TRUE(
+  const Result<void> read =
       for_each_record("events", {"", batch.native, batch.body, count}, [&](const RecordView& view) {
         ++seen;
         bytes += view.properties.size();
-      }));
-  EXPECT_EQ(seen, count);
+      });
+  ASSERT_FALSE(read);
+  EXPECT_EQ(read.error().code, ReplyCode::content_too_large);
+  EXPECT_GT(bytes, seen * value.size());
   EXPECT_GT(bytes, max_unpacked_bytes);
   EXPECT_LT(bytes, 2 * max_unpacked_bytes);
 }

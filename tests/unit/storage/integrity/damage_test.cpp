@@ -95,6 +95,15 @@ class DamageTest : public testing::Test {
   std::optional<TestStore> store;
 };
 
+TEST_F(DamageTest, TheScrubCountsTheEntryThatItReadsBeyondAPiece) {
+  LogScrub pass;
+  for (int piece = 0; piece < 2; ++piece) {
+    const std::uint64_t before = counts().scrubbed_bytes;
+    ASSERT_FALSE(pass.read_piece(*store->database, 1));
+    EXPECT_EQ(pass.read_bytes(), 2 * (counts().scrubbed_bytes - before));
+  }
+}
+
 TEST_F(DamageTest, AFailedReadNamesTheFile) {
   flip(4);
   EXPECT_THAT(store->log->read_entry(group_one, Index(4)).error, HasSubstr(file(".blob")));

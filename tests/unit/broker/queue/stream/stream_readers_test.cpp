@@ -61,6 +61,32 @@ TEST_F(StreamReadersTest, ALateAcknowledgementDoesNotUndoAReset) {
   EXPECT_EQ(record().stream->read_through("tag"), Ordinal(1));
 }
 
+TEST_F(StreamReadersTest, TheNextLeaderIgnoresAndCancelsConsumersFromBeforeAReset) {
+  cancel();
+  ASSERT_TRUE(readers.reset(record(), to_one, true));
+  world.run();
+  world.dispatcher.end_term();
+  world.lead(2);
+  readers.acknowledge_late(tracked, Ordinal(5));
+  world.attach(session_a,
+               {{.consumer = tracked, .reading = StreamClaim{.read_through = Ordinal(5)}}});
+  EXPECT_EQ(world.reply.cancelled, std::vector{tracked.number});
+  EXPECT_EQ(readers.offsets(record()).at(0).next, Ordinal(1));
+}
+
+TEST_F(StreamReadersTest, ASnapshotKeepsWhenAnOffsetWasReset) {
+  cancel();
+  ASSERT_TRUE(readers.reset(record(), to_one, true));
+  world.run();
+  ByteWriter out;
+  record().encode(out);
+  ByteReader in(out.str());
+  QueueRecord restored;
+  ASSERT_TRUE(restored.decode(in));
+  EXPECT_GT(restored.stream->reset_at("tag"), tracked.seniority);
+  EXPECT_EQ(restored.stream->reset_at("tag"), record().stream->reset_at("tag"));
+}
+
 TEST_F(StreamReadersTest, DeliveriesAreNumberedUntilTheConsumerIsCancelled) {
   EXPECT_EQ(readers.number_delivery(session_a, tracked.number), 1u);
   EXPECT_EQ(readers.number_delivery(session_a, tracked.number), 2u);

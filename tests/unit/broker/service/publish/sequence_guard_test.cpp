@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
+
 namespace warren::service {
 namespace {
 
@@ -26,6 +28,20 @@ TEST(SequenceGuard, AMessageThatIsSentAfterItsNackCanBeLostLater) {
   EXPECT_TRUE(guard.admit({{"shop", 2}}, 2));
   guard.on_session_lost();
   EXPECT_FALSE(guard.admit({{"shop", 2}}, 3));
+}
+
+TEST(SequenceGuard, AnotherChannelMustFirstRepeatANumberThatIsInDoubt) {
+  const auto numbers = std::make_shared<DoubtedNumbers>();
+  SequenceGuard first(numbers), second(numbers);
+  first.on_timed_out({{"shop", 1}});
+  EXPECT_TRUE(first.admit({{"shop", 2}}, 1));
+  EXPECT_TRUE(second.admit({{"mill", 3}}, 1));
+  EXPECT_FALSE(second.admit({{"shop", 3}}, 2));
+  EXPECT_TRUE(second.admit({{"shop", 1}}, 3));
+  EXPECT_TRUE(second.admit({{"shop", 3}}, 4));
+  first.on_timed_out({{"shop", 4}});
+  second.on_timed_out({{"shop", 5}});
+  EXPECT_FALSE(first.admit({{"shop", 6}}, 2));
 }
 
 TEST(SequenceGuard, RefusesAllAfterALossOfMoreThanItRemembers) {
