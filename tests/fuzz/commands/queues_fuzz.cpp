@@ -159,8 +159,10 @@ class QueueCommands {
     if (!record().stream) return group().send({settle()});
     if (level_ == 4 && !draw_.one_in(4))
       return group().send({draw_stream_command(draw_, record())});
-    group().apply(
-        {.read_through = {{id(), draw_.name(), Ordinal(draw_.number()), draw_.one_in(4)}}});
+    queue::ReadFact read{id(), draw_.name(), Ordinal(draw_.number()), draw_.one_in(4)};
+    if (read.reset && level_ == 4 && !Choices::is_compared_with_release())
+      read.reset_at = {Term(draw_.number()), draw_.number()};
+    group().apply({.read_through = {read}});
   }
 
   void add_facts() {
