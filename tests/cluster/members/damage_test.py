@@ -1,8 +1,10 @@
 """A file of the store is damaged: the node goes on, and repairs it."""
 
+import datetime
 import json
 import random
 import subprocess
+import time
 import urllib.request
 
 import pytest
@@ -42,10 +44,10 @@ def consume(node, queue, count=COUNT):
             assert next(deliveries)[2] == body(queue, number)
 
 
-def use_stream(node, *arguments):
+def use_stream(node, *arguments, rows=STREAM_ROWS):
     command = (BUILD / "broker/warren-perf", "--uri", f"amqp://{node.host}:{node.port}/", "--json",
                "--queue", "stream", "--queue-type", "stream", "--keep", "--size", 8, "--messages",
-               STREAM_ROWS, *arguments)
+               rows, *arguments)
     return json.loads(subprocess.check_output(list(map(str, command)), timeout=timing.HANG_S))
 
 
@@ -176,6 +178,36 @@ def test_a_table_with_the_index_of_a_long_stream_is_replaced(fleet, count):
     read = use_stream(node, "--producers", 0, "--offset", "first", "--prefetch", 5000,
                       "--ack-every", 1000)
     assert read["consumed"] == STREAM_ROWS
+
+
+@pytest.mark.parametrize("needed_by", [
+    "an entry", pytest.param("a leader", marks=pytest.mark.slow)])
+def test_an_index_page_without_a_copy_suspends_only_its_replica(fleet, needed_by):
+    node = fleet.nodes[0]
+    node.common += SETTINGS  # the others write no snapshot, so they have no copies
+    fleet.start(3, "warren.cleaner_min_age_ms = 3600000", "warren.queue_groups = 1")
+    use_stream(node, "--consumers", 0, "--confirm", 5000)
+    if needed_by == "a leader":
+        time.sleep(2)
+        between = datetime.datetime.now(datetime.UTC)
+        use_stream(node, "--consumers", 0, "--confirm", 5000, rows=100_000)
+    node.fill(groups=1)
+    write_files(node)
+    lead(node, "stream")
+    empty_table_of_snapshots(node)
+    with node.connect() as connection:
+        channel = connection.channel()
+        if needed_by == "a leader":
+            channel.basic_qos(prefetch_count=1)
+            first = next(channel.consume("stream", arguments={"x-stream-offset": between},
+                                         inactivity_timeout=timing.HANG_S))
+            assert first[1].headers["x-stream-offset"] == STREAM_ROWS
+        else:
+            channel.queue_delete("stream")
+    wait_until(lambda: node.process.poll() or "installed a snapshot" in node.log())
+    assert node.process.poll() is None
+    lead(node, "q1")
+    assert node.bodies("q1") == "012"
 
 
 def test_a_snapshot_that_is_damaged_at_the_start_is_repaired(fleet):

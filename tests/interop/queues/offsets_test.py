@@ -123,6 +123,30 @@ def test_an_offset_outlives_the_leader(cluster, connect, declare):
     assert offsets(cluster, stream, node=leader) == {"billing": 4}
 
 
+def test_a_late_acknowledgement_does_not_undo_a_reset_at_the_next_leader(cluster, connect, declare):
+    channel, stream = declare()
+    publish(channel, stream, 3)
+    late, tags = connect(1).channel(), []
+    late.basic_qos(prefetch_count=10)
+    late.basic_consume(stream, lambda _, method, *rest: tags.append(method.delivery_tag),
+                       consumer_tag="billing", arguments={
+                           "x-stream-offset": "first", "x-stream-automatic-offset-tracking": True})
+    wait_until(lambda: late.connection.process_data_events(0.05) or len(tags) == 3)
+    late.basic_cancel("billing")
+    assert put(cluster, stream, 1) == 1
+    leader = cluster.leader_of(stream)
+    successor = cluster.node(leader % 3 + 1)["name"]
+    cluster.ctl(1, "transfer_leadership", stream, successor)
+    try:
+        late.basic_ack(tags[-1], multiple=True)
+        late.close()
+        assert offsets(cluster, stream, node=1) == {"billing": 1}
+        assert Reader(connect(1), stream).read(2) == [1, 2]
+        wait_until(lambda: offsets(cluster, stream) == {"billing": 3}, what="the new acks")
+    finally:
+        cluster.ctl(1, "transfer_leadership", stream, cluster.node(leader)["name"])
+
+
 def test_warrenctl_does_it(cluster, declare):
     channel, stream = declare()
     publish(channel, stream, 3)

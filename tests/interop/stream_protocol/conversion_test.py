@@ -157,3 +157,14 @@ def test_listings_and_searches_continue_within_a_batch(peer, channel, api, strea
     assert pages(f"{search}?text=odd&count=97", "cursor", "cursor") == rows[1::2]
     assert pages(f"{search}?text=111", "cursor", "cursor") == [rows[111], *rows[1110:]]
     assert api.get(f"{search}?count=1")["total"] == len(rows)
+
+
+def test_no_record_loses_a_large_filter_value(peer, channel, stream):
+    writer, large = peer(), "f" * 10_000
+    entry = sub_entry([message(b"other")] * 900)
+    write(writer, stream, [entry, entry, sized(message(b"wanted"))], [large, large, "small"])
+    writer.send_entries([(4, sub_entry([message(b"")] * 1800))], filters=[large])
+    outcomes = writer.outcomes(1)
+    writer.publish([b"end"], filters=["small"])
+    assert read_amqp091(channel, stream, 1, {"x-stream-filter": "small"})[0][2] == b"wanted"
+    assert outcomes == [(4, Code.PRECONDITION_FAILED)]

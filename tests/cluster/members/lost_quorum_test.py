@@ -1,0 +1,70 @@
+"""A node that is out of reach causes neither a second active consumer nor a false confirm."""
+
+import signal
+import time
+
+import pika
+import pytest
+from fleet import wait_until
+from management import Management
+from released_streams_test import stream_settings
+from stream_cluster import STREAM_OFFSET
+from stream_peer import Code, StreamPeer
+from warren_cluster import HTTP_OFFSET
+
+LEASE_S = 4
+
+
+def test_a_short_dead_timeout_replaces_no_consumer_before_its_lease_ends(fleet):
+    for node in fleet.nodes:
+        node.common += stream_settings(node)
+    nodes = fleet.start(3, "node.dead_timeout_refused_ms = 100",
+                        f"routing.lease_ms = {LEASE_S * 1000}", "routing.lease_renewal_ms = 100")
+    first, second = (StreamPeer((node.host, node.port + STREAM_OFFSET)) for node in nodes[1:])
+    with first.log_in(), second.log_in():
+        assert second.create("events") == Code.OK
+        group = {"single-active-consumer": "true", "name": "billing"}
+        assert first.subscribe("events", properties=group) == Code.OK
+        assert first.consumer_update()[2]
+        assert second.subscribe("events", properties=group) == Code.OK
+        heard_after = time.monotonic()
+        assert first.create("other") == Code.OK  # its node reports to the leader
+        nodes[1].kill()
+        assert second.consumer_update()[2]
+        assert time.monotonic() - heard_after > LEASE_S - 0.5
+
+
+def numbered(number):
+    return {"x-publisher-id": "shop", "x-publisher-sequence": number}
+
+
+def publish(connection, number):
+    """Each message has a channel of its own."""
+    channel = connection.channel()
+    channel.confirm_delivery()
+    channel.basic_publish("", "sales", str(number), pika.BasicProperties(headers=numbered(number)))
+
+
+def test_no_higher_number_hides_one_that_has_timed_out(fleet):
+    node, other = fleet.start(2, "publish.timeout_ms = 1000", founders=2)
+    api = Management(node.port + HTTP_OFFSET)
+    connection = node.connect()
+    connection.channel().queue_declare("sales", durable=True)
+    other.process.send_signal(signal.SIGSTOP)
+    with pytest.raises(pika.exceptions.NackError):
+        publish(connection, 1)
+    refusal = api.ask("POST", "exchanges/%2F/amq.default/publish", {
+        "routing_key": "sales", "payload": "1", "payload_encoding": "string",
+        "properties": {"headers": numbered(1)}})
+    other.process.send_signal(signal.SIGCONT)
+
+    def is_confirmed():
+        try:
+            publish(connection, 2)
+        except pika.exceptions.NackError:
+            return False
+        return True
+
+    with pytest.raises(pika.exceptions.ConnectionClosedByBroker, match=r"541.*in order"):
+        wait_until(is_confirmed)
+    assert "before any higher x-publisher-sequence" in refusal.body["reason"]
