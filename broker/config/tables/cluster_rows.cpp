@@ -247,11 +247,12 @@ Rows timing_rows() {
        0, 60000},
       {"node.dead_timeout_refused_ms", ms, &S::dead_timeout_refused,
        "A node whose host refuses connections for this long is considered dead, and its exclusive "
-       "queues are deleted",
+       "queues are deleted. It takes at least routing.lease_ms",
        100, hour_ms},
       {"node.dead_timeout_silent_ms", ms, &S::dead_timeout_silent,
        "A node that does not respond at all for this long is considered dead. The default is "
-       "longer than node.dead_timeout_refused_ms, because the cause may be the network",
+       "longer than node.dead_timeout_refused_ms, because the cause may be the network. It takes "
+       "at least routing.lease_ms",
        100, hour_ms},
       {"warren.shutdown_timeout_ms", ms, &S::shutdown_timeout,
        "The time limit for a graceful shutdown after SIGTERM. If stopping would cost a quorum, the "
