@@ -45,6 +45,7 @@ def publish(connection, number):
     channel.basic_publish("", "sales", str(number), pika.BasicProperties(headers=numbered(number)))
 
 
+@pytest.mark.slow
 def test_no_higher_number_hides_one_that_has_timed_out(fleet):
     node, other = fleet.start(2, "publish.timeout_ms = 1000", founders=2)
     api = Management(node.port + HTTP_OFFSET)
