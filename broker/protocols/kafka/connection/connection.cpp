@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <functional>
+#include <string_view>
 #include <utility>
 
 #include "broker/protocols/common/connection_factory.h"
@@ -14,7 +16,16 @@ namespace warren::kafka {
 
 namespace {
 
-constexpr Milliseconds request_memory_poll{5};
+constexpr Milliseconds request_memory_poll{5}, critical_memory_poll{100};
+
+// These requests can add to the replicated state of groups and transactions, which no pool counts.
+bool adds_replicated_state(std::int16_t key) {
+  constexpr auto names =
+      std::to_array<std::string_view>({"OffsetCommit", "JoinGroup", "SyncGroup", "InitProducerId",
+                                       "AddPartitionsToTxn", "TxnOffsetCommit"});
+  const RequestType* type = find_request_type(key);
+  return type != nullptr && std::ranges::count(names, std::string_view(type->api.name)) != 0;
+}
 
 // Listeners on different addresses may share a port.
 const Listener& listener_of_connection(const Settings& settings, const net::ConnectionInfo& info) {
@@ -110,6 +121,10 @@ bool Connection::may_start() {
   // A wait for the frame's own reservation ends here, because the frame has arrived.
   input_.release();
   if (key == produce_key && client_.awaits_cluster()) return false;
+  if (client_.context().memory()->is_critical() && adds_replicated_state(key)) {
+    memory_timer_.start(critical_memory_poll, [this] { client_.work_budget().touch(); });
+    return false;
+  }
   bool is_busy = false;
   context_.parts.for_each([&](const ConnectionPart& part) { is_busy |= part.is_busy(); });
   return !is_busy && has_memory_for_request(key == produce_key);
