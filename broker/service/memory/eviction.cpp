@@ -7,6 +7,7 @@
 
 #include "broker/service/channel.h"
 #include "broker/service/client.h"
+#include "broker/service/publish/sequence_guard.h"
 #include "broker/service/reactor_context.h"
 
 namespace warren::service {
@@ -15,12 +16,15 @@ namespace {
 
 // The frame that is arriving has both an input buffer and a reservation, so it may count twice.
 std::uint64_t estimated_memory(Client& client, bool counts_sockets) {
-  constexpr std::uint64_t channel_bytes = 4096, consumer_bytes = 1024, unacknowledged_bytes = 200;
+  constexpr std::uint64_t channel_bytes = 4096, consumer_bytes = 1024, unacknowledged_bytes = 200,
+                          number_bytes = 64;
   std::uint64_t bytes = client.sink().buffered_bytes() + client.flow_control().held_bytes() +
                         client.parts().held_bytes() + client.consumers() * consumer_bytes;
   for (const Channel* channel : client.channels())
     bytes += channel_bytes + channel->held_bytes() +
              channel->subscriber().unacknowledged() * unacknowledged_bytes;
+  if (const auto& numbers = client.doubted_numbers())
+    bytes += (numbers->in_doubt.size() + numbers->lost.size()) * number_bytes;
   return counts_sockets ? bytes + client.sink().kernel_bytes() : bytes;
 }
 
