@@ -383,6 +383,7 @@ def test_a_dry_run_shows_its_plan_without_the_groups(old: Side, new: Side) -> No
     assert "Topic 't': 1 partitions" in output
 
 
+@pytest.mark.slow
 def test_compaction_does_not_hide_a_truncation(old: Side, new: Side,
                                                tmp_path: pathlib.Path) -> None:
     def write(topic: str, *values: bytes) -> None:
