@@ -22,6 +22,7 @@
 // The generators are also compiled with the last release.
 #if __has_include("broker/catalog/topics/transaction_level.h")
 #define WARREN_HAS_KAFKA_TRANSACTIONS
+#include "broker/protocols/kafka/groups/group_part_id.h"
 #include "broker/protocols/kafka/transactions/transaction_part.h"
 #include "broker/queue_group/parts/stream_transaction_part.h"
 #endif
