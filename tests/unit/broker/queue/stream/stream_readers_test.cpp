@@ -68,8 +68,9 @@ TEST_F(StreamReadersTest, TheNextLeaderIgnoresAndCancelsConsumersFromBeforeARese
   world.dispatcher.end_term();
   world.lead(2);
   readers.acknowledge_late(tracked, Ordinal(5));
-  world.attach(session_a,
-               {{.consumer = tracked, .reading = StreamClaim{.read_through = Ordinal(5)}}});
+  world.attach(
+      session_a,
+      {{.consumer = tracked, .queue = orders, .reading = StreamClaim{.read_through = Ordinal(5)}}});
   EXPECT_EQ(world.reply.cancelled, std::vector{tracked.number});
   EXPECT_EQ(readers.offsets(record()).at(0).next, Ordinal(1));
 }
