@@ -297,7 +297,7 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
   lanes.catalog_observer = &system_exchanges_->observer();
   lanes.groups.failures = open_failures(settings_, *identity_);
   lanes.groups.observe = extensions_.observe_entry;
-  lanes.leader.observer = extensions_.leader_observer;
+  if (extensions_.leader_observer != nullptr) lanes.leader.observer = extensions_.leader_observer;
   lanes.may_lack_replicas = database_->may_lack_replicas();
   const auto run_page_job = [this](PageFiles::Job job) {
     cluster::Lane& lane = backend_->backend().lanes().of(local_group_of(status_.self));
