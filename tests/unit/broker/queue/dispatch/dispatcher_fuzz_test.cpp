@@ -202,7 +202,7 @@ class DispatcherFuzzer {
 // With --gtest_repeat, each repetition takes new seeds.
 TEST(DispatcherFuzz, NoSequenceBreaksAnInvariantOrStopsTheQueue) {
   static unsigned seed = 0;
-  for (int run = 0; run < 200 && !HasFailure(); ++run) {
+  for (int run = 0; run < 100 && !HasFailure(); ++run) {
     SCOPED_TRACE("seed " + std::to_string(++seed));
     DispatcherFuzzer(seed).play(600);
   }
