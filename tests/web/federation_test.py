@@ -93,10 +93,12 @@ def test_a_failed_link_is_found_among_many_without_its_password(ui: Ui, api: Man
 def test_passwords_that_are_not_escaped_are_hidden(ui: Ui, sites: Sites) -> None:
     _, down = sites
     down.set_upstream("odd", ["amqp://ann@corp:PLANTED@127.0.0.1", 'amqp://ann:a"PLANTED@127.0.0.1',
+                              "amqp://bob:PLANTED?password=a://PLANTED@127.0.0.1",
                               'amqps://127.0.0.1:1?password=a"@PLANTED&verify=verify_none'])
     ui.open("/federation?vhost=down")
     expect(ui.row("odd", "Upstreams")).to_contain_text(
         "amqp://ann@corp:[redacted]@127.0.0.1 amqp://ann:[redacted]@127.0.0.1 "
+        "amqp://bob:[redacted]@127.0.0.1 "
         "amqps://127.0.0.1:1?password=[redacted]&verify=verify_none")
 
 
@@ -115,3 +117,17 @@ def test_several_uris_leave_room_for_the_buttons(ui: Ui, sites: Sites) -> None:
     down.set_upstream("london-production", [up.uri] * 3, queue_type="quorum")
     ui.open("/federation?vhost=down")
     expect(button(ui.row("london", "Upstreams"), "Delete")).to_be_in_viewport(ratio=1)
+
+
+def test_long_names_leave_room_for_the_buttons(ui: Ui, sites: Sites) -> None:
+    up, down = sites
+    queue, upstream = "orders" * 30, "london" * 30
+    up.channel.queue_declare(queue, exclusive=True)  # the link's error repeats the name
+    down.channel.queue_declare(queue, durable=True)
+    down.set_upstream(upstream, up, reconnect_delay=60)
+    down.set_policy("federate", "^orders")
+    ui.open("/federation?vhost=down")
+    expect(ui.row(queue, "Links")).to_contain_text("RESOURCE_LOCKED")
+    assert ui.page.evaluate("""[...document.querySelectorAll(".table")]
+        .map(box => box.scrollWidth - box.clientWidth)""") == [0, 0]
+    ui.check_that_nothing_is_cut()

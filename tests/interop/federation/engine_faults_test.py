@@ -167,3 +167,40 @@ def test_a_failing_link_keeps_the_shared_connections_and_none_leaks(
     down.delete_policy("federate")
     wait_until(lambda: not connection_names(up) and not connection_names(down),
                what="the links' connections to close")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("count", "size"), [(120, 100_000), (1, 15_000_000)])
+def test_a_group_that_takes_no_publishes_delays_no_other_link(remote: Site, count: int,
+                                                              size: int) -> None:
+    """The bodies exceed the group's window. A publish that timed out would be repeated."""
+    with Cluster(nodes=3, settings=["warren.replicas=1", "test.placement=true",
+                                    "publish.timeout_ms=300000"]) as cluster:
+        cluster.wait_for_leaders(1)
+        groups = {cluster.number_of(row["leader"]): row["group"]
+                  for row in cluster.groups(1).values() if row["group"]}
+        down = Site(cluster.port(1), "down").create()
+        for queue, exchange, node in (("lost", "x", 3), ("beside", "x", 1), ("healthy", "y", 1)):
+            down.channel.exchange_declare(exchange, "fanout", durable=True)
+            down.channel.queue_declare(queue, durable=True,
+                                       arguments={"x-warren-group": groups[node]})
+            down.channel.queue_bind(queue, exchange, "")
+        for node in (2, 3):  # so that node 1 runs both links
+            down.api.do("POST", "warren/members/drain", {"node": cluster.node(node)["name"]})
+        down.set_upstream("up", remote)
+        down.set_policy("federate", "^[xy]$", "exchanges")
+        assert len({row["node"] for row in down.wait_for_links(2)}) == 1
+        bodies = [b"%03d" % number + bytes(size) for number in range(count + 1)]
+        remote.publish("x", "", bodies[0])  # a link publishes the first of each size alone
+        wait_until(lambda: down.depth("lost"), what="the first message")
+        cluster.kill(3)
+        remote.publish("x", "", *bodies[1:])
+        for body in BODIES[:5]:
+            remote.publish("y", "", body)
+            assert_exactly(down, "healthy", [body])
+        wait_until(lambda: down.depth("beside") > count // 3 + 1, what="a full window")
+        remote.publish("y", "", *BODIES)
+        assert_exactly(down, "healthy", BODIES)
+        cluster.resume(3)
+        assert_exactly(down, "lost", bodies)
+        assert_exactly(down, "beside", bodies)

@@ -207,11 +207,18 @@ def test_a_deleted_upstream_queue_is_declared_again(up: Site, down: Site) -> Non
     assert "deleted" in down.wait_for_links()[0]["last_error"]
 
 
-def test_an_upstream_stream_is_reported(up: Site, down: Site) -> None:
+@pytest.mark.parametrize(("broker", "has_demand"), [("up", False), ("up", True),
+                                                    ("rabbit_site", True)])
+def test_an_upstream_stream_is_reported(request: pytest.FixtureRequest, down: Site, broker: str,
+                                        has_demand: bool) -> None:
+    up: Site = request.getfixturevalue(broker)
     up.channel.queue_declare("log", durable=True, arguments={"x-queue-type": "stream"})
-    federate(down, up, queue="log")
-    Consumer(down, 10)
-    assert "x-priority" in down.wait_for_links(status="error")[0]["error"]
+    down.channel.queue_declare("q", durable=True)
+    if has_demand:
+        Consumer(down, 10)
+    down.set_upstream("up", up, queue="log")
+    down.set_policy("federate", "^q$")
+    assert "is a stream" in down.wait_for_links(status="error")[0]["error"]
 
 
 def test_an_amqp10_consumer_starts_the_link_with_its_credit(up: Site, down: Site) -> None:

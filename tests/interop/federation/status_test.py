@@ -235,6 +235,22 @@ def test_an_idle_link_without_read_permission_has_an_error(request: pytest.Fixtu
     assert not upstream.connect().channel().basic_get("jobs")[0].redelivered
 
 
+@pytest.mark.slow
+def test_an_idle_link_notices_that_its_permission_is_revoked(up: Site, down: Site) -> None:
+    for queue in ("allowed", "revoked"):
+        down.channel.queue_declare(queue, durable=True)
+    down.set_upstream("london", up, reconnect_delay=0.1)
+    down.set_policy("federate", ".*", "queues")
+    down.wait_for_links(2)
+    up.api.do("PUT", up.path("permissions", "guest"),
+              {"configure": ".*", "write": ".*", "read": "allowed"})
+    [row] = down.wait_for_links(status="error")
+    assert row["name"] == "revoked" and "ACCESS_REFUSED" in row["error"]
+    up.publish("", "allowed", b"after the check")
+    assert down.receive("allowed", 1)[0].body == b"after the check"
+    assert not down.wait_for_links()[0].get("last_error")
+
+
 def test_an_exchange_link_without_read_permission_has_an_error(up: Site, down: Site) -> None:
     up.api.do("PUT", up.path("permissions", "guest"),
               {"configure": ".*", "write": ".*", "read": "^$"})
@@ -246,6 +262,8 @@ def test_an_exchange_link_without_read_permission_has_an_error(up: Site, down: S
 @pytest.mark.parametrize(("form", "advice"), [
     ("amqp://guest:guest@{}/hush@127.0.0.1", "%40"),
     ("amqp://guest:guest@{}/hush?x@127.0.0.1", "%40"),
+    ("amqp://guest:p@{}/a://hush@127.0.0.1", "%40"),
+    ("amqp://guest:p@{}/hush?token=hush@127.0.0.1", "%40"),
     ("amqp://guest:p@/hush@{}", "%40"),
     ("amqp://{}/hush@127.0.0.1", "%2F"),
     ("amqp://{}/v&password=hush", "query"),

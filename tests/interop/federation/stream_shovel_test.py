@@ -1,5 +1,6 @@
 """A shovel from a stream continues after its last confirmed record."""
 
+import itertools
 import json
 import pathlib
 
@@ -66,6 +67,47 @@ def test_a_pause_before_the_first_record_skips_nothing(remote: Site) -> None:
     append(remote, range(3))
     start(remote)
     expect(remote, range(3))
+
+
+@pytest.mark.parametrize("broker", ["up", "rabbit_site"])
+@pytest.mark.parametrize("keys", [{}, {"src_protocol": "amqp10", "src_address": "/queues/log"}])
+def test_a_remote_stream_is_not_skipped_before_its_first_record(
+        request: pytest.FixtureRequest, remote: Site, broker: str, keys: Row) -> None:
+    source: Site = request.getfixturevalue(broker)
+    declare(source, remote)
+    start(remote, src_uri=source.uri, **keys)
+    start(remote, paused=True)
+    append(source, range(3))
+    start(remote, src_uri=source.uri, **keys)
+    numbers = itertools.count(3)
+
+    def has_copied() -> bool:
+        source.publish("", "log", b"%d" % next(numbers))
+        return remote.depth("copy") > 0
+
+    wait_until(has_copied, what="a record that shows the source to be a stream")
+    expect(remote, range(next(numbers)))
+
+
+def test_an_edited_shovel_continues_after_a_restart(remote: Site) -> None:
+    def consumers() -> list[str]:
+        return [row["consumer_tag"] for row in remote.api.get(remote.path("consumers"))
+                if row["prefetch_count"] == 7]
+
+    declare(remote, remote)
+    append(remote, range(3))
+    start(remote, src_consumer_args=FIRST)
+    expect(remote, range(3))
+    await_saved(remote, 2)
+    start(remote, src_consumer_args={"x-stream-offset": 1}, src_prefetch_count=7)
+    expect(remote, range(1, 3))
+    append(remote, range(3, 5))
+    await_saved(remote, 4)
+    before = wait_until(consumers, what="the consumer")
+    remote.api.do("DELETE", remote.path("shovels/vhost", "s", "restart"))
+    wait_until(lambda: consumers() not in ([], before), what="the restart")
+    append(remote, range(5, 8))
+    expect(remote, range(3, 8))
 
 
 def test_another_node_continues_with_the_position_and_the_count(cluster: Cluster, down: Site,
