@@ -29,8 +29,12 @@ struct MemoryGuard::Target {
   std::atomic<BootTime> next_eviction{BootTime(0)};
 };
 
-MemoryGuard::MemoryGuard(const service::ReactorContexts& contexts)
-    : budget_(contexts.all().front()->memory()),
+MemoryGuard::MemoryGuard(const service::ReactorContexts& contexts,
+                         const cluster::NodeStatus& node_status,
+                         service::CatalogGrowth& catalog_growth)
+    : node_status_(node_status),
+      catalog_growth_(catalog_growth),
+      budget_(contexts.all().front()->memory()),
       socket_file_(runtime::socket_memory_file()),
       pressure_(runtime::memory_octets()) {
   for (const std::shared_ptr<service::ReactorContext>& context : contexts.all())
@@ -79,7 +83,21 @@ Milliseconds MemoryGuard::check() {
         used >> 20, pressure_.available_bytes() >> 20);
   else if (was_critical && !verdict.is_critical)
     runtime::log_info("memory is no longer critical: {} MiB are used", used >> 20);
+  // A process below this size cannot hold a catalog that is too large.
+  if (catalog_growth_.is_full() || used > pressure_.available_bytes() / 16) measure_catalog();
   return verdict.next_check;
+}
+
+// The pause grows with the catalog, so that this takes a small share of a core.
+void MemoryGuard::measure_catalog() {
+  const BootTime began = runtime::boot_now();
+  const auto catalog = began >= next_catalog_check_ ? node_status_.catalog() : nullptr;
+  if (!catalog || catalog->index() == measured_catalog_) return;
+  measured_catalog_ = catalog->index();
+  catalog_growth_.measure(*catalog, pressure_.available_bytes());
+  const auto objects =
+      catalog->queue_count() + catalog->exchange_count() + catalog->binding_count();
+  next_catalog_check_ = began + Milliseconds(objects / 200);
 }
 
 }  // namespace warren

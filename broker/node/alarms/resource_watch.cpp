@@ -64,7 +64,8 @@ ResourceWatch::ResourceWatch(const Parts& parts, const config::Settings& setting
       health_(parts.health),
       contexts_(parts.contexts) {
   place_marks();
-  guard_ = std::make_unique<MemoryGuard>(*contexts_);
+  guard_ = std::make_unique<MemoryGuard>(*contexts_, parts.node_status,
+                                         backend_.backend().catalog_growth());
 }
 
 // The disk alarm clears above its threshold, by more than the normal variation in the size of the

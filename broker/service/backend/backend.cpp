@@ -14,7 +14,6 @@
 #include "broker/service/backend/regrouper.h"
 #include "broker/service/call_sequencer.h"
 #include "broker/service/log/cleaner/log_cleaner.h"
-#include "broker/service/memory/catalog_growth.h"
 
 namespace warren::service {
 
@@ -81,8 +80,9 @@ Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> pl
               config_.keys_before,
               config_.lanes.session.publish_timeout} {
   const auto define = [this, &node_status](catalog::Command command, Done<catalog::Outcome> done) {
-    if (const auto catalog = memory_->is_critical() ? node_status.catalog() : nullptr)
-      if (const auto room = check_catalog_growth(*memory_, *catalog, command); !room)
+    const bool may_refuse = memory_->is_critical() || catalog_growth_.is_full();
+    if (const auto catalog = may_refuse ? node_status.catalog() : nullptr)
+      if (const auto room = catalog_growth_.check(*memory_, *catalog, command); !room)
         return done(catalog::Outcome{.error = room.error()});
     to_member(
         std::bind_front(&cluster::Member::define, &member_, std::move(command), std::move(done)));

@@ -14,6 +14,7 @@
 #include "broker/service/backend/part_worker.h"
 #include "broker/service/backend/reply_carrier.h"
 #include "broker/service/log/cleaner/cleaner_config.h"
+#include "broker/service/memory/catalog_growth.h"
 #include "broker/service/memory/memory_budget.h"
 #include "broker/service/settings.h"
 
@@ -46,6 +47,7 @@ class Backend {
   Log& log(std::size_t reactor) { return event_sinks_[reactor]->log(); }
   // The node's one budget. The cleaner uses it even before clients are served.
   const std::shared_ptr<MemoryBudget>& memory() const { return memory_; }
+  CatalogGrowth& catalog_growth() { return catalog_growth_; }
 
   // Each lane adds the groups that `load` returns for it, on its own reactor. An error means that
   // the stored data is damaged.
@@ -80,6 +82,7 @@ class Backend {
   ReplyCarrier replies_;
   LaneGroups::Shared shared_;
   const std::shared_ptr<MemoryBudget> memory_ = std::make_shared<MemoryBudget>();
+  CatalogGrowth catalog_growth_;
   std::unique_ptr<MoveAgent> moves_;
   std::unique_ptr<LogCleaner> cleaner_;  // on the last reactor
 };

@@ -1,6 +1,7 @@
 #include "broker/service/memory/catalog_growth.h"
 
 #include <concepts>
+#include <string_view>
 #include <variant>
 
 namespace warren::service {
@@ -24,10 +25,32 @@ bool adds_objects(const catalog::Snapshot& catalog, const Command& command) {
 
 }  // namespace
 
-Result<void> check_catalog_growth(const MemoryBudget& memory, const catalog::Snapshot& catalog,
-                                  const catalog::Command& command) {
+// A snapshot is copied several times on its way to the disk. It has the arguments in two forms.
+void CatalogGrowth::measure(const catalog::Snapshot& catalog, std::uint64_t available_bytes) {
+  constexpr std::uint64_t fixed_bytes = 32, memory_per_catalog_byte = 16;
+  std::uint64_t bytes = 0;
+  const auto add = [&bytes](const auto& one, std::uint64_t name_bytes, std::string_view arguments) {
+    bytes += fixed_bytes + name_bytes + one.vhost.size() + 2 * arguments.size();
+  };
+  catalog.visit_queues(
+      [&](const catalog::QueueInfo& one) { add(one, one.name.size(), one.arguments_octets); });
+  catalog.for_each_exchange(
+      [&](const catalog::ExchangeInfo& one) { add(one, one.name.size(), one.arguments_octets); });
+  catalog.visit_bindings([&](const catalog::BindingInfo& one) {
+    add(one, one.source.size() + one.destination.size() + one.routing_key.size(),
+        one.arguments.encoded());
+  });
+  is_full_.store(bytes > available_bytes / memory_per_catalog_byte, std::memory_order_relaxed);
+}
+
+Result<void> CatalogGrowth::check(const MemoryBudget& memory, const catalog::Snapshot& catalog,
+                                  const catalog::Command& command) const {
   const auto adds = [&catalog](const auto& one) { return adds_objects(catalog, one); };
   if (!std::visit(adds, static_cast<const catalog::CommandVariant&>(command))) return {};
+  if (is_full())
+    return fail(ReplyCode::resource_error,
+                "the node has no memory for more queues, topics, exchanges or bindings: delete "
+                "some, or give the nodes more memory");
   return memory.check_growth("queues, topics, exchanges or bindings");
 }
 

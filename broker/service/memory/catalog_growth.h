@@ -1,6 +1,10 @@
-// Refuses clients' commands that enlarge the catalog while memory is critical. Closing a connection
-// would not free their objects. Any thread.
+// CatalogGrowth: refuses clients' commands that enlarge the catalog while memory is critical, or
+// while the catalog is so large that the copies for its next snapshot might not fit. Closing a
+// connection would not free these objects. Owned by the Backend; any thread.
 #pragma once
+
+#include <atomic>
+#include <cstdint>
 
 #include "broker/base/result.h"
 #include "broker/catalog/commands/command.h"
@@ -9,8 +13,17 @@
 
 namespace warren::service {
 
-// Existing queues and exchanges may still be declared. Error: 506.
-Result<void> check_catalog_growth(const MemoryBudget& memory, const catalog::Snapshot& catalog,
-                                  const catalog::Command& command);
+class CatalogGrowth {
+ public:
+  // Visits all definitions. `available_bytes` is the memory that the process may use.
+  void measure(const catalog::Snapshot& catalog, std::uint64_t available_bytes);
+  bool is_full() const { return is_full_.load(std::memory_order_relaxed); }
+  // Existing queues and exchanges may still be declared. Error: 506.
+  Result<void> check(const MemoryBudget& memory, const catalog::Snapshot& catalog,
+                     const catalog::Command& command) const;
+
+ private:
+  std::atomic<bool> is_full_{false};
+};
 
 }  // namespace warren::service
