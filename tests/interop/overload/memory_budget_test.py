@@ -42,11 +42,12 @@ def long_form(test):
 
 
 @contextlib.contextmanager
-def capped_node(highest_peak):
+def capped_node(highest_peak, settings=()):
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     with (MemoryCap(LIMIT) as cap,
-          Node(PORT, settings={"warren.reactors": 2}, before=cap.before) as started):
+          Node(PORT, settings={"warren.reactors": 2, **dict(settings)},
+               before=cap.before) as started):
         started.wait(60)
         if cap.before:
             assert started.http("/api/nodes")[0]["mem_limit"] < LIMIT * 0.61
