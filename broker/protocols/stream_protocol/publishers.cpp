@@ -82,8 +82,6 @@ class Publishers::Publisher final : public service::LogWriterSink {
     owner_.context_.client.flow_control().let_pass();
   }
 
-  // A named publisher gets no error, and resends the messages after the MetadataUpdate of
-  // on_tick().
   void refuse(const Frame& frame, std::size_t entries) {
     count(inspect::LogFlow::published, entries);
     count(inspect::LogFlow::errored, entries);
@@ -92,19 +90,10 @@ class Publishers::Publisher final : public service::LogWriterSink {
                   {ReplyCode::internal_error,
                    "an alarm is on, and waiting for its end would stop the connection's consumers; "
                    "give them their own connection"});
-    has_gap_ = !reference_.empty();
-    if (!has_gap_) owner_.send_errors(frame, Code::stream_not_available);
-  }
-  // If a later id were stored, the stream would take the refused ones for duplicates.
-  bool has_gap() const { return has_gap_; }
-
-  // A MetadataUpdate also ends subscriptions, so it waits for the end of the alarm.
-  void on_tick(BootTime now) {
-    writer_->on_tick(now);
-    if (has_gap_ && writer_->is_idle() && owner_.context_.client.context().alarm().empty())
-      owner_.context_.drop_stream(stream_);
+    owner_.send_errors(frame, Code::stream_not_available);
   }
 
+  bool is_named() const { return !reference_.empty(); }
   std::size_t open_bytes() const { return open_bytes_; }
   bool is_for(std::string_view stream) const { return stream_ == stream; }
   bool has_reference(QueueId stream, std::string_view reference) const {
@@ -161,7 +150,6 @@ class Publishers::Publisher final : public service::LogWriterSink {
   metrics::Meter<inspect::LogFlow> flow_{metrics::Keep::minute};
   bool has_failed_ = false;  // its latest batch; a series of errors is logged once
   bool is_silent_ = false;
-  bool has_gap_ = false;
 };
 
 Publishers::Publishers(ConnectionContext& context) : context_(context) {}
@@ -214,7 +202,7 @@ bool Publishers::publish(const Frame& frame, bool is_refused) {
   }
   if (survey->entries == 0) return true;
   Publisher& publisher = *found->second;
-  if (is_refused || publisher.has_gap()) [[unlikely]] {
+  if (is_refused) [[unlikely]] {
     publisher.refuse(frame, survey->entries);
     return true;
   }
@@ -277,10 +265,14 @@ bool Publishers::remove_stream(std::string_view stream) {
 
 void Publishers::on_tick(BootTime now) {
   for (const auto& [id, publisher] : declared_)
-    publisher->on_tick(now);
+    publisher->writer().on_tick(now);
   for (const auto& publisher : retired_)
     publisher->writer().on_tick(now);
   std::erase_if(retired_, [](const auto& publisher) { return publisher->writer().is_idle(); });
+}
+
+bool Publishers::has_named() const {
+  return std::ranges::any_of(declared_, [](const auto& one) { return one.second->is_named(); });
 }
 
 void Publishers::silence() {

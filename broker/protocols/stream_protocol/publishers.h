@@ -36,6 +36,7 @@ class Publishers {
   // Nothing more is written to the client.
   void silence();
 
+  bool has_named() const;
   bool has_too_many_ids() const { return unanswered_ids_ >= context_.settings.unanswered_ids; }
   // True if all frames have an outcome.
   bool is_idle() const { return unanswered_ids_ == 0; }

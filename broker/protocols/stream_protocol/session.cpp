@@ -1,5 +1,6 @@
 #include "broker/protocols/stream_protocol/session.h"
 
+#include <algorithm>
 #include <functional>
 #include <type_traits>
 #include <utility>
@@ -11,6 +12,9 @@
 namespace warren::stream_protocol {
 
 namespace {
+
+// A shorter alarm causes no publish errors.
+constexpr Milliseconds longest_subscription_stall{5000};
 
 // Publish must be second, because rstream finds it by its position.
 constexpr Key served_commands[] = {Key::declare_publisher,
@@ -63,11 +67,24 @@ bool Session::is_full() const {
   return context_.client.awaits_cluster() || publishers_.has_too_many_ids();
 }
 
-// An alarm can last long, and the credit and offsets of subscriptions arrive behind the publishes.
-bool Session::refuses_publishes() const {
+// A named publisher always waits: once a later id is stored, the retry of a refused one would be
+// confirmed as a duplicate.
+bool Session::may_refuse_publishes() const {
   service::FlowControl& flow = context_.client.flow_control();
-  return !context_.client.context().alarm().empty() && subscriptions_->has_subscriptions() &&
-         !flow.blocked_by().empty() && !flow.bodies().waits() && is_full();
+  return !context_.client.context().alarm().empty() && !flow.blocked_by().empty() &&
+         !flow.bodies().waits() && is_full() && !publishers_.has_named();
+}
+
+// An alarm can last long, and the credit and offsets of subscriptions arrive behind the publishes.
+void Session::check_stall(BootTime now) {
+  if (context_.client.context().alarm().empty()) has_stalled_too_long_ = false;
+  if (has_stalled_too_long_ || !may_refuse_publishes() || !subscriptions_->awaits_client()) {
+    stalled_since_ = never;
+    return;
+  }
+  stalled_since_ = std::min(stalled_since_, now);
+  has_stalled_too_long_ = now - stalled_since_ >= longest_subscription_stall;
+  if (has_stalled_too_long_) context_.client.work_budget().touch();
 }
 
 bool Session::is_busy() const {
@@ -209,6 +226,7 @@ void Session::go_on() {
 }
 
 void Session::on_tick(BootTime now) {
+  check_stall(now);
   publishers_.on_tick(now);
   queries_.on_tick(now);
   subscriptions_->on_tick(now);

@@ -52,7 +52,9 @@ class Session {
   template <typename Command>
   void refuse(const Command& command, const Error& error);
   bool is_full() const;
-  bool refuses_publishes() const;
+  bool may_refuse_publishes() const;
+  bool refuses_publishes() const { return has_stalled_too_long_ && may_refuse_publishes(); }
+  void check_stall(BootTime now);
   Verdict on_request(const Frame& frame);
   void exchange_versions(const ExchangeCommandVersions& command);
 
@@ -61,7 +63,9 @@ class Session {
   StreamAdmin admin_;
   StreamQueries queries_;
   const std::unique_ptr<SubscriptionHandler> subscriptions_;
-  std::set<std::string> dropped_;  // streams of which the client has not been told
+  std::set<std::string> dropped_;   // streams of which the client has not been told
+  BootTime stalled_since_ = never;  // a subscription waits for a frame that an alarm holds up
+  bool has_stalled_too_long_ = false;
   bool awaits_authorizer_ = false;
   bool has_refused_offset_ = false;
   service::CallbackGuard guard_;

@@ -26,7 +26,8 @@ class SubscriptionHandler {
   virtual void add_credit(const Credit& request) = 0;
   virtual void on_consumer_update(const ConsumerUpdateResponse& response) = 0;
 
-  virtual bool has_subscriptions() const = 0;
+  // True if a subscription cannot continue without a frame from the client.
+  virtual bool awaits_client() const = 0;
   // While true, the connection passes on no further frame. It asks again at the end of each turn
   // in which the client's WorkBudget was touched, which every frame of output does.
   virtual bool is_busy() const = 0;

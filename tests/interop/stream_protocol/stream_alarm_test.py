@@ -1,7 +1,9 @@
-"""An alarm does not stop the consumers of a connection that also publishes."""
+"""An alarm refuses publishes only if they stall a consumer, and if a retry is safe."""
 
 import socket
 import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import timing
@@ -10,6 +12,7 @@ from stream_peer import Code, Key, StreamPeer, message, sized
 from warren_cluster import wait_until
 
 FRAMES = 24  # more than a node holds for a connection
+STALL_S = 5  # a subscription waits this long before publishes are refused
 RECORD = sized(message(bytes(500_000)))
 
 
@@ -29,33 +32,48 @@ def client(node):
         limit.cancel()
 
 
-@pytest.mark.parametrize("reference", ["", "shop"])
-def test_credit_and_offsets_pass_the_publishes_that_do_not_fit(node, client, name, reference):
+def subscribe_and_raise_alarm(node, client, name, reference, credit):
     assert client.create(name) == Code.OK
-    assert client.declare_publisher(name, reference) == Code.OK
+    wait_until(lambda: client.declare_publisher(name, reference) == Code.OK, what="no alarm")
     client.publish([b"before"], first_id=0)
-    assert client.subscribe(name, credit=0) == Code.OK
+    assert client.subscribe(name, credit=credit) == Code.OK
     node.ctl(1, "set_disk_free_limit", "1000000GB")
     wait_until(lambda: client.declare_publisher(name, publisher=1) != Code.OK
                or client.delete_publisher(1) != Code.OK, what="the alarm")
+
+
+def send_frames(client):
     for number in range(1, FRAMES + 1):
         client.send_entries([(number, RECORD)])
+
+
+def test_credit_and_offsets_pass_the_publishes_that_do_not_fit(node, client, name):
+    subscribe_and_raise_alarm(node, client, name, "", credit=0)
+    began = time.monotonic()
+    send_frames(client)
     client.credit()
     assert client.chunk().bodies == [b"before"]
+    assert time.monotonic() - began > STALL_S - 1
     client.store_offset(name, "billing", 0)
     assert client.query_offset(name, "billing") == 0
     assert not client.has_skipped(Key.PUBLISH_CONFIRM)
 
     node.ctl(1, "set_disk_free_limit", "1MB")
-    if reference:
-        assert client.outcomes(1) == [(1, Code.OK)]
-        client.send_entries([(FRAMES + 1, RECORD)])
-        assert client.metadata_update() == (Code.NOT_AVAILABLE, name)
-        stored = client.sequence(name, reference)
-        assert client.outcomes(stored - 1) == [(one, Code.OK) for one in range(2, stored + 1)]
-    else:
-        codes = [code for _, code in sorted(client.outcomes(FRAMES))]
-        stored = codes.count(Code.OK)
-        assert codes[stored:] == [Code.NOT_AVAILABLE] * (FRAMES - stored)
+    codes = [code for _, code in sorted(client.outcomes(FRAMES))]
+    stored = codes.count(Code.OK)
+    assert codes[stored:] == [Code.NOT_AVAILABLE] * (FRAMES - stored)
     assert 0 < stored < FRAMES
     assert client.stats(name)["committed_chunk_id"] == stored
+
+
+@pytest.mark.parametrize(("reference", "credit"), [
+    ("shop", 0), pytest.param("", 2, marks=pytest.mark.slow)])
+def test_publishes_wait_if_they_are_named_or_stall_nobody(node, client, name, reference, credit):
+    subscribe_and_raise_alarm(node, client, name, reference, credit)
+    with ThreadPoolExecutor() as pool:
+        sending = pool.submit(send_frames, client)
+        time.sleep(STALL_S + 2)  # nothing may be refused in this time
+        node.ctl(1, "set_disk_free_limit", "1MB")
+        sending.result()
+    assert client.outcomes(FRAMES) == [(one, Code.OK) for one in range(1, FRAMES + 1)]
+    assert client.stats(name)["committed_chunk_id"] == FRAMES

@@ -54,6 +54,7 @@ class Subscription final : private service::GroupMembership::Listener {
   void on_tick(BootTime now);
   void on_declared_dead();
 
+  bool awaits_client() const { return update_ || (reader_ && credit_ == 0); }
   QueueId stream() const { return stream_; }
   const std::string& stream_name() const { return request_.stream; }
   const Properties& properties() const { return request_.properties; }

@@ -39,7 +39,10 @@ class SubscriptionSet final : public SubscriptionHandler {
   void add_credit(const Credit& request) override;
   void on_consumer_update(const ConsumerUpdateResponse& response) override;
 
-  bool has_subscriptions() const override { return !subscriptions_.empty(); }
+  bool awaits_client() const override {
+    return std::ranges::any_of(subscriptions_,
+                               [](const auto& one) { return one.second->awaits_client(); });
+  }
   bool is_busy() const override {
     return offsets_.is_full() || channel_.undecided() + resolving_ >= max_unanswered_requests;
   }
