@@ -104,12 +104,13 @@ void Catalog::change_routes(const BindingInfo& binding, bool add) {
   ExchangeRecord changed = *record;
   const auto fields = header_fields(binding.arguments.parsed());
   const routing::Binding route{target_of(binding), binding.routing_key, fields, binding.hash_id};
+  hash_weight_ -= changed.bindings.weight();
   tables_.exchanges.erase({binding.vhost, binding.source});  // so that the routes change in place
   if (add)
     changed.bindings.add(route);
   else
     changed.bindings.remove(route);
-  hash_weight_ = hash_weight_ - record->bindings.weight() + changed.bindings.weight();
+  hash_weight_ += changed.bindings.weight();
   tables_.exchanges.put(std::move(changed));
 }
 
