@@ -73,7 +73,9 @@ class Soak:
             path = f"queues/%2F/{name}/move"
             group = (api.get(path)["group"] + self.random.randrange(GROUPS - 1)) % GROUPS + 1
             report(f"Move {name} to group {group}")
-            api.do("PUT", path, {"group": group})
+            wait_until(lambda path=path, group=group:
+                       api.ask("PUT", path, {"group": group}).status != 503,
+                       STALL_S, 1, "a quorum")
             targets[path] = group
         time.sleep(self.random.random() / 2)
         yield

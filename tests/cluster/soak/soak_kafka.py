@@ -11,11 +11,12 @@ import random
 from collections.abc import Sequence
 from typing import Any
 
-from confluent_kafka import Consumer, Producer, TopicPartition
-from kafka_client import KafkaClient
+from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
+from kafka_client import CREATE_TOPICS, KafkaClient
 from soak_cluster import Endpoint
 from soak_ledger import Ledger
 from soak_load import CLIENT_TIMEOUT_S, RETENTION_BYTES, Load, Steps
+from warren_cluster import wait_until
 
 PARTITIONS = 3
 TOPIC, SOURCE, SINK = "kafka", "kafka-source", "kafka-transactions"
@@ -91,15 +92,24 @@ def copy(transactional_id: str, node: Endpoint) -> Steps:
             records.clear()
 
 
-def create_topic(node: Endpoint, name: str) -> None:
+def create_topic(node: Endpoint, name: str, partitions: int, key: str, value: object) -> None:
+    def exists() -> bool:
+        [result] = client.call(CREATE_TOPICS, 2, topics=[
+            {"name": name, "partitions": partitions,
+             "settings": [{"name": key, "value": str(value)}]}]).topics
+        if result.error in (KafkaError.NOT_CONTROLLER, KafkaError.REQUEST_TIMED_OUT):
+            return False
+        assert result.error in (0, KafkaError.TOPIC_ALREADY_EXISTS), result
+        return True
+
     with KafkaClient(node.address("kafka")) as client:
-        client.create_topic(name, PARTITIONS,
-                            {"retention.bytes": str(RETENTION_BYTES // PARTITIONS)})
+        wait_until(exists, interval=1, what=f"the topic {name}")
 
 
 def start(load: Load) -> None:
     for name in (TOPIC, SOURCE, SINK):
-        create_topic(load.nodes[0], name)
+        create_topic(load.nodes[0], name, PARTITIONS, "retention.bytes",
+                     RETENTION_BYTES // PARTITIONS)
     load.add_flow(TOPIC, functools.partial(publish, TOPIC), consume)
 
 
