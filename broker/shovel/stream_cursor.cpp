@@ -53,6 +53,26 @@ asio::awaitable<Outcome<std::optional<StreamPosition::Record>>> read_one_record(
   co_return inbox.messages.empty() ? std::nullopt : stream_record_of(inbox.messages.front());
 }
 
+// Returns a start that includes the record that was the stream's last one at that time.
+asio::awaitable<Outcome<amqp::FieldValue>> find_last_at(TransferEngine& engine, std::string queue,
+                                                        amqp::FieldValue time) {
+  const auto last = co_await read_one_record(engine, queue, "last");
+  if (!last) co_return std::unexpected(last.error());
+  amqp::FieldValue start = time;
+  if (const std::optional<StreamPosition::Record> newest = *last) {
+    const auto later = co_await read_one_record(engine, std::move(queue), std::move(time));
+    if (!later) co_return std::unexpected(later.error());
+    std::uint64_t offset = newest->offset;
+    if (const std::optional<StreamPosition::Record> next = *later)
+      offset = std::min(offset, std::max<std::uint64_t>(next->offset, 1) - 1);
+    start = static_cast<std::int64_t>(offset);
+  }
+  engine.source_end().discard_deliveries();
+  if (const Outcome<> reopened = co_await engine.source_end().reopen(); !reopened)
+    co_return std::unexpected(reopened.error());
+  co_return start;
+}
+
 std::string limit_text_of(const Definition& definition) {
   if (definition.delete_after_queue_length) return "queue-length";
   return definition.delete_after ? std::to_string(*definition.delete_after) : "never";
@@ -92,9 +112,14 @@ asio::awaitable<Outcome<>> StreamCursor::open(std::string queue, std::optional<b
   may_have_missed_ = !is_stream.has_value() && configured == nullptr && !position_->record &&
                      position_->since_s != 0;
   if (may_have_missed_) co_return Outcome<>();
-  if (const Outcome<> verified = co_await verify(std::move(queue)); !verified)
+  if (const Outcome<> verified = co_await verify(queue); !verified)
     co_return fault("the source: {}", verified.error());
-  if (!position_->source.empty()) arguments_.set(stream_offset_name, start());
+  if (position_->source.empty()) co_return Outcome<>();
+  Outcome<amqp::FieldValue> offset = start();
+  if (first == "last" && !position_->record && position_->since_s != 0)
+    offset = co_await find_last_at(engine_, std::move(queue), start());
+  if (!offset) co_return fault("the source: {}", offset.error());
+  arguments_.set(stream_offset_name, *std::move(offset));
   co_return Outcome<>();
 }
 

@@ -3,6 +3,7 @@
 import itertools
 import json
 import pathlib
+import time
 
 import pytest
 from federation import Row, Site
@@ -87,6 +88,26 @@ def test_a_remote_stream_is_not_skipped_before_its_first_record(
 
     wait_until(has_copied, what="a record that shows the source to be a stream")
     expect(remote, range(next(numbers)))
+
+
+@pytest.mark.parametrize("count", [pytest.param(1, marks=pytest.mark.slow), 4])
+def test_a_refused_first_attempt_does_not_skip_the_last_record(up: Site, remote: Site,
+                                                               count: int) -> None:
+    def permit_reading(pattern: str) -> None:
+        up.api.do("PUT", up.path("permissions", "guest"),
+                  {"configure": ".*", "write": ".*", "read": pattern})
+
+    declare(up, remote)
+    append(up, range(1))
+    permit_reading("^$")
+    time.sleep(1.1)  # the shovel saves its start in whole seconds
+    remote.set_shovel("s", src_uri=up.uri, src_queue="log", dest_queue="copy", reconnect_delay=1,
+                      src_consumer_args={"x-stream-offset": "last"})
+    wait_until(lambda: "ACCESS_REFUSED" in str(remote.api.get(remote.path("shovels"))),
+               what="the refusal")
+    append(up, range(1, count))
+    permit_reading(".*")
+    expect(remote, range(count))
 
 
 def test_an_edited_shovel_continues_after_a_restart(remote: Site) -> None:
