@@ -95,7 +95,8 @@ def test_a_slow_consumer_gets_the_large_body_that_two_moved_queues_shared() -> N
 
 
 @pytest.mark.slow
-def test_a_queue_that_has_returned_survives_a_node_that_sees_its_first_switch_late() -> None:
+def test_a_queue_moves_on_after_a_frozen_node_has_missed_two_switches() -> None:
+    """A late pause also needs a leader with an old catalog: see leader_moves_test.cpp."""
     with Cluster(nodes=3, settings=[*SETTINGS, "node.dead_timeout_silent_ms=8000"]) as cluster:
         scene = Scene(cluster)
         mover = scene.mover
