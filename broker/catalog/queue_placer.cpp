@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "broker/catalog/arguments.h"
@@ -20,12 +21,17 @@ std::string affinity_of(const Arguments& arguments) {
   return affinity == nullptr ? std::string() : affinity->value;
 }
 
+struct PlacedLoad {
+  std::uint64_t partitions = 0, queues = 0;
+};
+
 struct Candidate {
   GroupId group;
   NodeId leader;
   std::uint32_t reactor = 0;  // of the leader
   bool available = false;     // the leader is running and will keep its leaderships
-  std::uint64_t queues = 0;
+  std::uint64_t partitions = 0, queues = 0;
+  PlacedLoad on_node, on_reactor;
 };
 using Candidates = std::vector<Candidate>;
 
@@ -47,6 +53,7 @@ void narrow(Candidates& candidates, const auto& matches) {
 
 Candidates candidates_for(const Tables& tables, const PlacementRequest& request) {
   Candidates all;
+  all.reserve(tables.groups.size());
   tables.groups.for_each([&](const GroupInfo& group) {
     if (group.id != catalog_group_id && !group.desired.empty())
       all.push_back(candidate_of(tables, group.id, group.desired.front().node));
@@ -64,21 +71,20 @@ Candidates candidates_for(const Tables& tables, const PlacementRequest& request)
   return all;
 }
 
-class LeaderLoads {
- public:
-  void add(const Candidate& at, std::uint64_t queues) {
-    nodes_[at.leader] += queues;
-    reactors_[{at.leader, at.reactor}] += queues;
+// Gives each candidate the sum of the loads of those that have the same place.
+// REQUIRES: these are adjacent.
+void sum_loads(Candidates& candidates, PlacedLoad Candidate::* total, const auto& place_of) {
+  for (auto first = candidates.begin(); first != candidates.end();) {
+    PlacedLoad sum;
+    auto end = first;
+    for (; end != candidates.end() && place_of(*end) == place_of(*first); ++end) {
+      sum.partitions += end->partitions;
+      sum.queues += end->queues;
+    }
+    for (; first != end; ++first)
+      (*first).*total = sum;
   }
-  // The queues on the candidate's node, and those on its reactor.
-  std::pair<std::uint64_t, std::uint64_t> of(const Candidate& at) const {
-    return {nodes_.at(at.leader), reactors_.at({at.leader, at.reactor})};
-  }
-
- private:
-  std::map<NodeId, std::uint64_t> nodes_;
-  std::map<std::pair<NodeId, std::uint32_t>, std::uint64_t> reactors_;
-};
+}
 
 }  // namespace
 
@@ -124,18 +130,20 @@ std::optional<GroupId> QueuePlacer::choose(const Tables& tables, const DeclareQu
     for (const auto& [group, count] : related->second)
       if (takes_new_queues(tables, group)) return group;
 
-  const Candidates candidates = candidates_for(tables, request);
+  Candidates candidates = candidates_for(tables, request);
   if (candidates.empty()) return std::nullopt;
-  LeaderLoads partitions, queues;
-  for (const Candidate& one : candidates) {
-    partitions.add(one, siblings[one.group]);
-    queues.add(one, one.queues);
-  }
+  for (Candidate& one : candidates)
+    one.partitions = siblings[one.group];
+  const auto reactor_of = [](const Candidate& one) { return std::pair(one.leader, one.reactor); };
+  std::ranges::sort(candidates, {}, reactor_of);
+  sum_loads(candidates, &Candidate::on_node, [](const Candidate& one) { return one.leader; });
+  sum_loads(candidates, &Candidate::on_reactor, reactor_of);
   // A second group on the same reactor adds no CPU and makes fanouts cost more, so it is used only
   // when the first is full. Balanced queues use all groups, whose leaders can move to new nodes.
   const std::uint64_t fill = request.leader ? group_fill_limit : 1;
   const auto cost = [&](const Candidate& one) {
-    return std::tuple(partitions.of(one), queues.of(one), one.queues / fill, one.group);
+    return std::tuple(one.on_node.partitions, one.on_reactor.partitions, one.on_node.queues,
+                      one.on_reactor.queues, one.queues / fill, one.group);
   };
   return std::ranges::min_element(candidates, {}, cost)->group;
 }
