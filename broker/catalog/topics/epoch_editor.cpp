@@ -1,11 +1,13 @@
 #include "broker/catalog/topics/epoch_editor.h"
 
 #include <algorithm>
+#include <charconv>
 #include <cstddef>
 #include <span>
 #include <utility>
 #include <vector>
 
+#include "broker/catalog/failed_groups.h"
 #include "broker/catalog/topics/leader_epochs.h"
 #include "broker/routing/stable_hash.h"
 
@@ -96,6 +98,22 @@ void EpochEditor::on_queue_removed(const QueueInfo& queue) {
   epochs_.truncations.erase(queue.id);
 }
 
+void EpochEditor::on_internal_parameter_set(std::string_view name, std::string_view value) {
+  Stamp time;
+  std::from_chars(value.data(), value.data() + value.size(), time.value);
+  if (!time || tables_.level < leader_epochs_level) return;
+  bool has_streams = false;
+  tables_.groups.for_each([&](const GroupInfo& group) {
+    if (name != failure_mark(group.id)) return;
+    tables_.topics.streams.for_each([&](const StreamPlace& place) {
+      if (tables_.queues_by_id.find(place.stream)->group != group.id) return;
+      mark_truncated(place.stream, time);
+      has_streams = true;
+    });
+  });
+  if (has_streams) raise(time, 0);
+}
+
 void EpochEditor::on_internal_parameter_deleted(std::string_view name) {
   const auto before = epochs_.locks;
   before.for_each([&](const RestoreLock& lock) {
@@ -107,10 +125,13 @@ void EpochEditor::on_internal_parameter_deleted(std::string_view name) {
 void EpochEditor::on_recovery(Stamp time) {
   if (!time || tables_.level < leader_epochs_level) return;
   raise(time, 0);
-  tables_.topics.streams.for_each([&](const StreamPlace& place) {
-    if (epochs_.truncations.find(place.stream) == nullptr)
-      epochs_.truncations.put(Truncation{place.stream, time});
-  });
+  tables_.topics.streams.for_each(
+      [&](const StreamPlace& place) { mark_truncated(place.stream, time); });
+}
+
+void EpochEditor::mark_truncated(QueueId stream, Stamp time) {
+  if (epochs_.truncations.find(stream) == nullptr)
+    epochs_.truncations.put(Truncation{stream, time});
 }
 
 bool EpochEditor::restore(const StreamEpochs& stored) {

@@ -18,6 +18,8 @@ class EpochEditor {
 
   void on_stream_added(const QueueInfo& stream);
   void on_queue_removed(const QueueInfo& queue);
+  // A failure mark whose value is a wall-clock time announces that its group is being given up.
+  void on_internal_parameter_set(std::string_view name, std::string_view value);
   void on_internal_parameter_deleted(std::string_view name);
   void on_recovery(Stamp time);
 
@@ -26,6 +28,7 @@ class EpochEditor {
 
  private:
   void unlock_super_stream_of(QueueId stream);
+  void mark_truncated(QueueId stream, Stamp time);
   void raise(Stamp time, std::uint32_t saved_epoch);
 
   Tables& tables_;

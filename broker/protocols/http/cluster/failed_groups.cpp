@@ -20,6 +20,7 @@
 #include "broker/protocols/http/cluster/node_control.h"
 #include "broker/protocols/http/context.h"
 #include "broker/protocols/http/routes.h"
+#include "broker/runtime/system_clock.h"
 
 namespace warren::http {
 
@@ -47,14 +48,16 @@ awaitable<Response> get_failed_group(Context& context, Request request) {
   if (!found) co_return refusal(found.error());
   const auto catalog = context.catalog();
   json::array queues;
+  bool awaits_epochs = false;
   catalog->visit_queues([&](const catalog::QueueInfo& queue) {
-    if (queue.group == *group && !queue.hidden())
-      queues.push_back(json::object{{"vhost", queue.vhost}, {"name", queue.name}});
+    if (queue.group != *group || queue.hidden()) return;
+    awaits_epochs |= catalog->topics().epochs.truncations.find(queue.id) != nullptr;
+    queues.push_back(json::object{{"vhost", queue.vhost}, {"name", queue.name}});
   });
   co_return Response{
       200, json::object{{"cluster_name", catalog->cluster_name()},
                         {"suspended", found->suspended},
-                        {"serves", found->has_working_leader &&
+                        {"serves", found->has_working_leader && !awaits_epochs &&
                                        !catalog::has_failure_mark(catalog->parameters(), *group)},
                         {"source", found->source.value},
                         {"saved_through", found->saved_through.value},
@@ -98,6 +101,13 @@ awaitable<Response> give_up_failed_group(Context& context, Request request) {
     co_return refusal({ReplyCode::internal_error,
                        "the group was not given up, because Kafka's open transactions could not be "
                        "aborted: check that all other groups have a leader"});
+  // This precedes the reset, so that no crash leaves an emptied stream with its old leader epoch.
+  if (context.catalog()->allows(catalog::failed_groups_level)) {
+    catalog::PutParameter mark{"", catalog::internal_component, catalog::failure_mark(*group),
+                               std::to_string(runtime::wall_ms_now())};
+    const Response marked = co_await answer_change(context, request, std::move(mark));
+    if (marked.status >= 300) co_return marked;
+  }
   co_return co_await answer_when_done(
       std::bind_front(&NodeControl::give_up_group, &context.control, *group, saved));
 }

@@ -1,6 +1,7 @@
 #include "broker/protocols/kafka/groups/group.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 #include <variant>
 
@@ -12,6 +13,8 @@ namespace warren::kafka {
 namespace {
 
 constexpr std::size_t bytes_per_group = 768;
+// Marks an offset that was set to 0 because its stream was emptied. A restore replaces it.
+constexpr std::uint64_t emptied_stream_writer = UINT64_MAX;
 
 }  // namespace
 
@@ -232,7 +235,9 @@ ErrorCode Group::check_deletion(const Change& change) const {
 ErrorCode Group::restore(group_action::Restore restore, CatalogIndex catalog_index,
                          Change& change) {
   const StoredOffset* old = offsets_.find(restore.topic, restore.offset.partition);
-  if (old != nullptr && old->stream == restore.offset.stream) return ErrorCode::none;
+  if (old != nullptr && old->stream == restore.offset.stream &&
+      old->write.writer != emptied_stream_writer)
+    return ErrorCode::none;
   if (OffsetTable::growth(old, restore.offset) > change.room_bytes)
     return ErrorCode::invalid_commit_offset_size;
   offsets_.put(restore.topic, std::move(restore.offset), Write(), change.now);
@@ -246,8 +251,10 @@ Group::Applied Group::truncate(const group_action::Truncate& truncate, Change& c
     for (const auto& [partition, old] : partitions)
       if (const auto end = truncate.ends.find(old.stream);
           end != truncate.ends.end() && old.offset > end->second)
-        offsets_.put(topic, {partition, old.stream, end->second, -1, old.metadata}, old.write,
-                     old.committed_at);
+        offsets_.put(
+            topic, {partition, old.stream, end->second, -1, old.metadata},
+            {end->second == 0 ? emptied_stream_writer : old.write.writer, old.write.number},
+            old.committed_at);
   pending_.truncate(truncate);
   if (consumers() && state() != GroupState::empty) {
     record_.consumers->remove_all(change);
