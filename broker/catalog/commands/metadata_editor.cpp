@@ -45,6 +45,8 @@ Result<void> MetadataEditor::run(const PutParameter& command) {
         fmt::format("parameter '{}' was changed by another request: try again", command.name));
   outcome_.created = known == nullptr;
   tables_.parameters.put({command.vhost, command.component, command.name, command.value});
+  if (command.component == internal_component)
+    EpochEditor(tables_).on_internal_parameter_set(command.name, command.value);
   return {};
 }
 
