@@ -78,7 +78,8 @@ class BackupRun {
     only_group_ = replica.group;
     Checked<> done = find_groups();
     if (!done) return std::unexpected(done.error());
-    std::erase_if(groups_, [&](const auto& group) { return group.first != name; });
+    other_groups_.swap(groups_);
+    groups_.insert(other_groups_.extract(name));
     GroupReader& reader = groups_.at(name).reader();
     reader.set_source(replica.node);
     paused_at_[name] = replica.applied;
@@ -124,7 +125,8 @@ class BackupRun {
       taken_.cluster_id = id;
       taken_.has_state = at(*cluster, "has_saved_state") == true;
       for (const json::value& group : items_at(*cluster, "failed_groups"))
-        if (!only_group_) leave_out(escape(display_text(group)), "it cannot apply its log");
+        if (!only_group_ || group != *only_group_)
+          leave_out(escape(display_text(group)), "it cannot apply its log");
     }
     if (taken_.cluster_id != id) return failure("the cluster's id has changed during the backup");
     has_cleaner_ = at(*cluster, "has_batches") == true;
@@ -200,6 +202,13 @@ class BackupRun {
       return copied && has_transactions_ ? group.read_cut() : copied;
     });
     if (!done) return std::unexpected(done.error());
+    // Giving a group up also resets the offsets that other groups have in its streams.
+    for (auto& [name, group] : other_groups_) {
+      const Checked<> copied = group.copy_state(GroupCopier::State::group_offsets, *writer);
+      if (copied) continue;
+      if (copied.error().code != exit_unavailable) return std::unexpected(copied.error());
+      leave_out(name, copied.error().text);
+    }
     return writer;
   }
 
@@ -363,7 +372,8 @@ class BackupRun {
   Throttle throttle_;
   BackupWriter writer_;
   std::map<std::string, GroupCopier> groups_;
-  std::map<std::string, Unavailable> unavailable_;  // groups
+  std::map<std::string, GroupCopier> other_groups_;  // besides `only_group_`
+  std::map<std::string, Unavailable> unavailable_;   // groups
   std::optional<TransferPause> pause_, trim_pause_;
   std::optional<CleanerPause> cleaner_pause_;
   bool has_transactions_ = false;
