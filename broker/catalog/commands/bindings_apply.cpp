@@ -1,8 +1,4 @@
 // Catalog: bindings. The order of checks is RabbitMQ's.
-#include <fmt/format.h>
-
-#include <cstdint>
-
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/level_4_features.h"
@@ -13,19 +9,8 @@ namespace warren::catalog {
 
 namespace {
 
-// Every node keeps about 280 bytes for each unit of weight. All replicas must use the same value.
-constexpr std::uint64_t max_cluster_weight = 500'000;
-constexpr Level cluster_weight_level{5};
-
-Result<void> check_cluster_weight(const routing::HashedTable* table, const Bind& command,
-                                  std::uint64_t used) {
-  const std::uint64_t added = table != nullptr ? table->added_weight(command.routing_key) : 0;
-  if (added == 0 || used + added <= max_cluster_weight) return {};
-  return fail(ReplyCode::precondition_failed,
-              fmt::format("the weights of all x-consistent-hash bindings in the cluster must not "
-                          "exceed {}: use smaller binding keys, since only their ratio matters",
-                          max_cluster_weight));
-}
+// Below this level, the weight of a repeated binding counts twice against its exchange's limit.
+constexpr Level repeated_weight_level{5};
 
 std::shared_ptr<BindingInfo> binding_of(const Bind& command) {
   auto binding = std::make_shared<BindingInfo>();
@@ -54,11 +39,8 @@ Result<void> Catalog::run(const Bind& command, Applied& applied) {
   auto binding = binding_of(command);
   const auto fields = header_fields(command.arguments);
   auto valid = source->bindings.check({target_of(*binding), binding->routing_key, fields});
-  const bool limits_weight = tables_.level >= cluster_weight_level;
-  // Below that level, the weight of a repeated binding counts twice.
-  if (tables_.bindings.find(key_of(*binding)) != nullptr && (valid || limits_weight)) return {};
-  if (valid && limits_weight)
-    valid = check_cluster_weight(source->bindings.hashed(), command, hash_weight_);
+  if (!valid && tables_.level < repeated_weight_level) return valid;
+  if (tables_.bindings.find(key_of(*binding)) != nullptr) return {};
   if (!valid) return valid;
   // Imported definitions can name a session that has ended. Nothing would remove its binding.
   if (const std::string_view member = mqtt_member_of(*binding);

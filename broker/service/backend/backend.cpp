@@ -10,6 +10,7 @@
 #include "broker/cluster/placement/replica_inventory.h"
 #include "broker/queue_group/cleaner/cleaner_part.h"
 #include "broker/queue_group/parts/stream_transaction_part.h"
+#include "broker/service/backend/hash_weight_gate.h"
 #include "broker/service/backend/moves/move_agent.h"
 #include "broker/service/backend/regrouper.h"
 #include "broker/service/call_sequencer.h"
@@ -79,13 +80,15 @@ Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> pl
               std::bind_front(&ReplyCarrier::carry, &replies_),
               config_.keys_before,
               config_.lanes.session.publish_timeout} {
-  const auto define = [this, &node_status](catalog::Command command, Done<catalog::Outcome> done) {
+  const auto gate =
+      std::make_shared<HashWeightGate>(member_, node_status, lanes_.of(catalog_group_id).reactor());
+  const auto define = [this, &node_status, gate](catalog::Command command,
+                                                 Done<catalog::Outcome> done) {
     const bool may_refuse = memory_->is_critical() || catalog_growth_.is_full();
     if (const auto catalog = may_refuse ? node_status.catalog() : nullptr)
       if (const auto room = catalog_growth_.check(*memory_, *catalog, command); !room)
         return done(catalog::Outcome{.error = room.error()});
-    to_member(
-        std::bind_front(&cluster::Member::define, &member_, std::move(command), std::move(done)));
+    to_member(std::bind_front(&HashWeightGate::define, gate, std::move(command), std::move(done)));
   };
   for (std::size_t i = 0; i < lanes_.size(); ++i) {
     event_sinks_.push_back(std::make_unique<ReactorEventSink>(
