@@ -125,7 +125,7 @@ class BackupRun {
       taken_.cluster_id = id;
       taken_.has_state = at(*cluster, "has_saved_state") == true;
       for (const json::value& group : items_at(*cluster, "failed_groups"))
-        if (!only_group_ || group != *only_group_)
+        if (!only_group_ || display_text(group) != std::to_string(*only_group_))
           leave_out(escape(display_text(group)), "it cannot apply its log");
     }
     if (taken_.cluster_id != id) return failure("the cluster's id has changed during the backup");
