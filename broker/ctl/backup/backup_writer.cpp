@@ -119,7 +119,7 @@ Checked<> BackupWriter::write_index(GroupCopier& group, std::string_view kind,
   const Checked<> done =
       group.listing().for_each_record([&](queue::IndexRecord record) -> Checked<> {
         group.cut().apply(record);
-        group.early_offsets().apply(record);
+        if (!group.early_offsets().apply(record)) return {};
         const bool is_route = record.kind == queue::IndexRecord::Kind::dead_letter_route;
         if (is_route) define_deleted_queue(record, number);
         if (is_route || !defined_.contains(record.queue.value)) return {};

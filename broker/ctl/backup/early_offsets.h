@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -17,26 +18,26 @@ class EarlyOffsets {
  public:
   // Call it for each record of the first listing.
   void add(const queue::IndexRecord& record) {
-    if (record.kind == Kind::in_stream) ends_[record.queue] = record.number + record.records;
+    if (record.kind == Kind::in_stream) streams_with_messages_.insert(record.queue);
     if (record.kind == Kind::consumer_offset)
       offsets_[{record.queue, std::string(record.text)}] = record.number;
   }
 
-  // Lowers an offset of a later listing. A consumer that had none goes back to where its stream
-  // ended, because it may not have asked for earlier messages.
-  void apply(queue::IndexRecord& record) const {
-    if (record.kind != Kind::consumer_offset) return;
-    std::uint64_t early = 0;
-    if (const auto end = ends_.find(record.queue); end != ends_.end()) early = end->second;
+  // Lowers an offset of a later listing. Returns false if it must be left out: its consumer had
+  // none, and it is not known at which of the stream's messages that consumer started.
+  bool apply(queue::IndexRecord& record) const {
+    if (record.kind != Kind::consumer_offset) return true;
     const auto known = offsets_.find({record.queue, std::string(record.text)});
-    record.number = std::min(record.number, known != offsets_.end() ? known->second : early);
+    const bool is_known = known != offsets_.end();
+    record.number = is_known ? std::min(record.number, known->second) : 0;
+    return is_known || !streams_with_messages_.contains(record.queue);
   }
 
  private:
   using Kind = queue::IndexRecord::Kind;
 
   std::map<std::pair<QueueId, std::string>, std::uint64_t> offsets_;
-  std::map<QueueId, std::uint64_t> ends_;
+  std::set<QueueId> streams_with_messages_;
 };
 
 }  // namespace warren::ctl::backup

@@ -94,7 +94,7 @@ def test_a_deleted_writer_stays_deleted(cluster, client, tmp_path):
         subprocess.run([CTL, "--node", node, "backup", "--share=100", tmp_path], check=True)
     cluster.ctl(1, "delete_stream_writer", "written", "after")
     ctl(cluster, "restore", "--queue", "written", "--append", tmp_path)
-    ctl(cluster, "restore", "--queue", "written", "--to-queue", "again", tmp_path)
+    ctl(cluster, "restore", "--queue", "written", "--to-queue", "again", "--append", tmp_path)
     assert [client.sequence(stream, name) for stream in ("written", "again")
             for name in ("before", "after")] == [0, 0, 0, 9]
 
