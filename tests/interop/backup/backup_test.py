@@ -37,7 +37,8 @@ Path = pathlib.Path
 
 @contextlib.contextmanager
 def channel_of(cluster: Cluster) -> Iterator[Any]:
-    with cluster.connect(1) as connection:
+    # pika sends no heartbeats while a test waits for a backup.
+    with cluster.connect(1, heartbeat=0) as connection:
         channel = connection.channel()
         channel.confirm_delivery()
         yield channel
