@@ -132,7 +132,7 @@ std::optional<BackupRead> BackupRead::decode(std::string_view bytes) {
   BackupRead read{static_cast<What>(in.u8()), std::string(in.string())};
   while (!in.at_end() && read.ids.size() < max_ids)
     read.ids.push_back(get_saved_id(in));
-  if (!in.ok() || !in.at_end() || read.what > What::open_transactions ||
+  if (!in.ok() || !in.at_end() || read.what > What::awaiting_commits ||
       read.cursor.size() > UINT8_MAX)
     return std::nullopt;
   return read;

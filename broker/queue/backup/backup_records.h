@@ -68,7 +68,8 @@ struct BackupRead {
   // `state` needs feature level 4, and lists the SavedStates of the replicated parts.
   // `last_cleaning` needs it too. Its data is the last entry in which the cleaner has changed a
   // row. `open_transactions` needs level 5. Its data has a stream and a log::Row::transaction for
-  // each, as varints.
+  // each, as varints. `awaiting_commits` needs level 5 too. Its data has the id of each stream to
+  // which a prepared transaction publishes (see TransactionTable).
   enum class What : std::uint8_t {
     contents,
     all,
@@ -76,7 +77,8 @@ struct BackupRead {
     streams,
     state,
     last_cleaning,
-    open_transactions
+    open_transactions,
+    awaiting_commits
   };
   What what = What::contents;
   std::string cursor;  // from the previous page; empty at the start

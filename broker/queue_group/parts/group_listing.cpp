@@ -53,6 +53,15 @@ queue::IndexPage open_transactions_page(const queue::Machine& machine) {
   return {out.take(), ""};
 }
 
+queue::IndexPage streams_awaiting_commits(const queue::Machine& machine) {
+  ByteWriter out;
+  machine.for_each_queue([&](const queue::QueueRecord& record) {
+    if (record.stream && machine.transactions().reserved(record.id).messages > 0)
+      out.varint(record.id.value);
+  });
+  return {out.take(), ""};
+}
+
 }  // namespace
 
 queue::IndexPage list_group(const QueueState& state, const queue::BackupRead& read,
@@ -60,6 +69,8 @@ queue::IndexPage list_group(const QueueState& state, const queue::BackupRead& re
   if (read.what == queue::BackupRead::What::last_cleaning) return last_cleaning_of(state.machine());
   if (read.what == queue::BackupRead::What::open_transactions)
     return open_transactions_page(state.machine());
+  if (read.what == queue::BackupRead::What::awaiting_commits)
+    return streams_awaiting_commits(state.machine());
   if (read.what != queue::BackupRead::What::state)
     return queue::list_index(state.machine(), read, wall_ahead_ms, limit);
   ByteReader position(read.cursor);

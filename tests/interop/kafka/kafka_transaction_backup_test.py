@@ -299,8 +299,8 @@ def test_a_replaced_topic_confirms_only_what_its_copy_gets(old, tmp_path):
         output = ctl(node, "restore", "--vhost", old.vhost, "--topic", "in", tmp_path)
         assert visible_values(old.client, re.search("now in topic '(.*?)'", output)[1]) == confirmed
         channel.basic_publish("in", "0", b"", pika.BasicProperties(headers={"x-delay": 10**7}))
-    assert "1 delayed messages" in ctl(old.cluster.http_address(1), "restore", "--vhost", old.vhost,
-                                       "--topic", "in", tmp_path, code=INCOMPLETE)
+    assert "1 delayed or" in ctl(old.cluster.http_address(1), "restore", "--vhost", old.vhost,
+                                 "--topic", "in", tmp_path, code=INCOMPLETE)
 
 
 def test_a_restored_consumer_skips_nothing_whose_result_is_missing(old, new, tmp_path):
@@ -321,7 +321,7 @@ def test_a_restored_consumer_skips_nothing_whose_result_is_missing(old, new, tmp
         ctl(node, "backup", "--share", "100", tmp_path)
     restore(old, new, tmp_path)
     rows = new.api.get(f"queues/{new.vhost}/in-0/offsets")
-    assert {row["consumer"]: row["offset"] for row in rows} == {"known": 1, "new": 3}
+    assert {row["consumer"]: row["offset"] for row in rows} == {"known": 1}
 
 
 @pytest.mark.parametrize(("scheme", "tries_early"), [

@@ -105,7 +105,7 @@ class TopicReplacement {
     return {};
   }
 
-  // A delayed message has no offset yet, so the copy would lack it.
+  // A delayed or prepared message has no offset yet, so the copy would lack it.
   Checked<> check_nothing_waits(const std::string& stream) const {
     const auto queue = call_node(
         options_, {"GET", path_of("queues", {vhost_, stream}) + "?enable_queue_totals=true", ""});
@@ -116,7 +116,8 @@ class TopicReplacement {
                      exit_unavailable);
     if (*delayed == 0) return {};
     return failure(fmt::format(
-        "stream '{}' has {} delayed messages, which cannot be copied: wait until they are due",
+        "stream '{}' has {} delayed or prepared messages, which cannot be copied: wait until they "
+        "are due or decided",
         stream, *delayed));
   }
 

@@ -101,7 +101,7 @@ awaitable<Response> read_backup_group(Context& context, Request request) {
   if (!group) co_return not_found();
   const auto read = queue::BackupRead::decode(request.body);
   if (!read) co_return bad_request("malformed request");
-  if (read->what == queue::BackupRead::What::open_transactions &&
+  if (read->what >= queue::BackupRead::What::open_transactions &&
       !context.catalog()->allows(catalog::stream_transactions_level))
     co_return bad_request(needs_level);
   if (request.query_value("sync")) {

@@ -23,6 +23,7 @@
 #include "broker/catalog/topics/topic_directory.h"
 #include "broker/catalog/topics/write_locks.h"
 #include "broker/json/fields.h"
+#include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/backup/backup.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
@@ -30,6 +31,7 @@
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/warning.h"
 #include "broker/protocols/kafka/coordinator/epoch_starts.h"
+#include "broker/queue/backup/backup_records.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/reactor_context.h"
 
@@ -41,6 +43,7 @@ namespace json = boost::json;
 using boost::asio::awaitable;
 
 constexpr std::size_t max_epoch_request_bytes = 2u << 20;
+constexpr char leaderless_partition[] = "a partition of the topic has no leader";
 
 std::expected<json::object, Response> epoch_request_of(const Context& context,
                                                        const Request& request) {
@@ -109,6 +112,25 @@ awaitable<Response> start_restored_epochs(Context& context, Request request) {
   });
 }
 
+// A transaction that was prepared before the locks cannot be refused. warrenctl repeats a request
+// that gets this refusal.
+awaitable<std::optional<Response>> refuse_until_committed(Context& context, GroupId group,
+                                                          std::set<QueueId> streams) {
+  const queue::BackupRead read{queue::BackupRead::What::awaiting_commits};
+  const auto reply =
+      co_await await_done<std::optional<Bytes>>([&](Done<std::optional<Bytes>> done) {
+        context.read_for_backup(group, Bytes(read.encode()), std::move(done));
+      });
+  const auto page = reply && *reply ? queue::BackupPage::decode((*reply)->view()) : std::nullopt;
+  if (!page) co_return refusal({ReplyCode::internal_error, leaderless_partition});
+  for (ByteReader in(page->data); in.ok() && !in.at_end();)
+    if (streams.contains(QueueId(in.varint())))
+      co_return refusal({ReplyCode::internal_error,
+                         "an AMQP or STOMP transaction that writes to the topic is still being "
+                         "committed: check warrenctl diagnose"});
+  co_return std::nullopt;
+}
+
 // A command without effect follows the locks in each group, so that all earlier writes are applied.
 awaitable<Response> stop_writes_to_topic(Context& context, Request request) {
   if (auto refused = refuse_backup(context)) co_return *std::move(refused);
@@ -119,9 +141,11 @@ awaitable<Response> stop_writes_to_topic(Context& context, Request request) {
       now->topics().epochs.locks.find({topic->vhost(), topic->name()})->journal;
   catalog::LockForRestore command;
   std::set<GroupId> groups;
+  std::set<QueueId> streams;
   for (const catalog::QueueInfo* stream : topic->streams()) {
     command.locks.push_back(catalog::write_lock(stream->id, journal));
     groups.insert(stream->group);
+    streams.insert(stream->id);
   }
   const Response locked = co_await answer_change(context, request, std::move(command));
   if (locked.status >= 300) co_return locked;
@@ -133,7 +157,10 @@ awaitable<Response> stop_writes_to_topic(Context& context, Request request) {
   writer.close();
   for (const queue::OutcomeCode outcome : outcomes)
     if (outcome != queue::OutcomeCode::ok)
-      co_return refusal({ReplyCode::internal_error, "a partition of the topic has no leader"});
+      co_return refusal({ReplyCode::internal_error, leaderless_partition});
+  for (const GroupId group : groups)
+    if (auto refused = co_await refuse_until_committed(context, group, streams))
+      co_return *std::move(refused);
   co_return locked;
 }
 
