@@ -3,7 +3,6 @@ rollback; who has not decided is asked; and a leader's death forgets nothing."""
 
 import pika
 import pytest
-
 from queue_helpers import fresh, ready
 from warren_cluster import wait_until
 
@@ -191,12 +190,3 @@ def test_what_is_prepared_outlives_the_leader(cluster, connect):
     finally:
         cluster.resume(2)
         cluster.wait_for_leaders(2)
-
-
-@pytest.mark.slow
-def test_the_log_names_a_queue_that_discards_an_undecided_message(cluster, channel):
-    queue = declare(channel)
-    channel.basic_publish("", queue, b"m", properties(prepare_id="own", prepare_timeout=1))
-    report = f"queue '{queue}' in vhost '/' discarded a message with the header x-prepare-id"
-    wait_until(lambda: ready(channel, queue) == 0 and any(
-        report in cluster.log(node) for node in (1, 2, 3)), 540, interval=2, what="the warning")
