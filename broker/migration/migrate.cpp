@@ -6,6 +6,7 @@
 #include "broker/migration/broker_inventory.h"
 #include "broker/migration/clients.h"
 #include "broker/migration/migration_user.h"
+#include "broker/migration/mqtt/retained_copy.h"
 #include "broker/migration/nack_default.h"
 #include "broker/migration/phases/components.h"
 #include "broker/migration/phases/rounds.h"
@@ -170,8 +171,24 @@ class Migration {
     return clients ? without_value(parts_.handover.finish(*clients > 0)) : without_value(clients);
   }
 
+  // RabbitMQ cannot store a retained message without delivering it to the subscribers again.
+  void report_retained_left() {
+    for (const std::string& vhost : parts_.definition_sync.vhosts()) {
+      Outcome<bool> has_any = !parts_.plan.retained_topics.empty();
+      if (!*has_any && !parts_.from_rabbitmq)
+        has_any = has_retained_messages(parts_.plan.source, vhost);
+      const std::string subject = fmt::format("the retained MQTT messages in vhost '{}'", vhost);
+      if (!has_any)
+        parts_.report_degraded(subject +
+                               " cannot be listed, and are not migrated: " + has_any.error());
+      else if (*has_any)
+        parts_.report_degraded(subject + " stay at the source: publish them again in RabbitMQ");
+    }
+  }
+
   void copy_retained() {
-    if (parts_.destination.is_rabbitmq() || parts_.transfer.is_stopped()) return;
+    if (parts_.transfer.is_stopped()) return;
+    if (parts_.destination.is_rabbitmq()) return report_retained_left();
     if (parts_.from_rabbitmq && parts_.plan.mqtt.port == 0 && parts_.plan.retained_topics.empty())
       return;
     parts_.transfer.disconnect_idle();

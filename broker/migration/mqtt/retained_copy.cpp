@@ -65,6 +65,12 @@ bool is_topic_name(std::string_view topic) {
          topic.find_first_of(std::string_view("#+\0", 3)) == topic.npos;
 }
 
+Outcome<bool> has_retained_messages(const Api& broker, const std::string& vhost) {
+  const auto listed = list_retained(broker, vhost);
+  if (!listed) return std::unexpected(listed.error());
+  return !listed->empty();
+}
+
 // Sends the messages in batches. An empty payload deletes a topic's message.
 class RetainedCopy::Writer {
  public:

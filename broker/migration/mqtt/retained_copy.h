@@ -17,6 +17,9 @@ namespace warren::migration {
 // Whether a client can subscribe to exactly this topic.
 bool is_topic_name(std::string_view topic);
 
+// Whether a Warren has retained messages in the vhost.
+Outcome<bool> has_retained_messages(const Api& broker, const std::string& vhost);
+
 class RetainedCopy {
  public:
   struct Options {

@@ -67,6 +67,13 @@ void Components::report_omission(const std::string& text) {
   if (omissions_.insert(text).second) plan.warn(text);
 }
 
+void Components::report_degraded(const std::string& text) {
+  if (plan.allows_degraded)
+    warn_once(text + " (accepted with --allow-degraded)");
+  else
+    report_omission(text + ". --allow-degraded accepts this");
+}
+
 void Components::warn_once(const std::string& text) {
   if (warnings_.insert(text).second) plan.warn(text);
 }

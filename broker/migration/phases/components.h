@@ -31,6 +31,8 @@ class Components {
   // Both give each text only once. An omission also makes the migration incomplete.
   void warn_once(const std::string& text);
   void report_omission(const std::string& text);
+  // This is an omission unless the plan allows degraded results.
+  void report_degraded(const std::string& text);
   bool has_omissions() const { return !omissions_.empty(); }
 
   const Plan& plan;

@@ -10,23 +10,16 @@ namespace warren::migration {
 
 namespace {
 
-void report_degraded(Components& parts, const std::string& text) {
-  if (parts.plan.allows_degraded)
-    parts.warn_once(text);
-  else
-    parts.report_omission(text + ". --allow-degraded accepts this");
-}
-
 void check_retention(Components& parts, const Queue& stream, const LedgerRow& row) {
   const auto there = measure_at_warren(parts.plan.destination, stream);
   if (!there || !*there)
     return parts.report_omission(name_of(stream) + " cannot be measured at the destination");
   const std::uint64_t kept = (*there)->end - (*there)->first;
   if ((*there)->first > 0 && kept < (row.at_source > 0u ? *row.at_source : row.confirmed))
-    report_degraded(parts,
-                    fmt::format("{}: its retention at the destination has removed the records "
-                                "before offset {}",
-                                name_of(stream), (*there)->first));
+    parts.report_degraded(
+        fmt::format("{}: its retention at the destination has removed the records "
+                    "before offset {}",
+                    name_of(stream), (*there)->first));
 }
 
 void report_row(Components& parts, const Queue& queue, const LedgerRow& row) {
@@ -34,20 +27,19 @@ void report_row(Components& parts, const Queue& queue, const LedgerRow& row) {
       "could be read over only one protocol, so they lack some properties if they were published "
       "over the other";
   if (row.at_last_delivery > 0)
-    report_degraded(parts, fmt::format("{}: {} messages had reached the delivery limit, and {}",
-                                       name_of(queue), row.at_last_delivery, consequence));
+    parts.report_degraded(fmt::format("{}: {} messages had reached the delivery limit, and {}",
+                                      name_of(queue), row.at_last_delivery, consequence));
   if (row.from_auto_delete > 0)
-    report_degraded(parts, fmt::format("{}: {} messages of this auto-delete queue {}",
-                                       name_of(queue), row.from_auto_delete, consequence));
+    parts.report_degraded(fmt::format("{}: {} messages of this auto-delete queue {}",
+                                      name_of(queue), row.from_auto_delete, consequence));
   if (row.is_stream && row.confirmed > 0 &&
       (parts.destination.is_rabbitmq() || !parts.streams.is_direct(queue)))
-    report_degraded(parts, fmt::format("{}: {} records have the time of their copy", name_of(queue),
-                                       row.confirmed));
+    parts.report_degraded(
+        fmt::format("{}: {} records have the time of their copy", name_of(queue), row.confirmed));
   if (row.may_be_confused)
-    report_degraded(parts,
-                    name_of(queue) +
-                        ": its order changed between two reads, so messages that are otherwise "
-                        "equal may have each other's nested headers or AMQP 1.0 properties");
+    parts.report_degraded(name_of(queue) +
+                          ": its order changed between two reads, so messages that are otherwise "
+                          "equal may have each other's nested headers or AMQP 1.0 properties");
   if (row.is_verified && row.waiting > 0)
     parts.report_omission(
         fmt::format("{} was deleted or has expired at the source, where it last had {} messages",
@@ -61,21 +53,20 @@ void report_row(Components& parts, const Queue& queue, const LedgerRow& row) {
 
 void report_routes(Components& parts) {
   if (const std::uint64_t count = parts.transfer.progress().rerouted; count > 0)
-    report_degraded(
-        parts,
+    parts.report_degraded(
         fmt::format("{} messages now show the exchange '{}'; their original exchange is in the "
                     "header x-original-exchange",
                     count, migration_name));
   if (const std::uint64_t count = parts.transfer.progress().renamed; count > 0)
-    report_degraded(
-        parts,
+    parts.report_degraded(
         fmt::format("{} messages show the default exchange and their queue's name as the routing "
                     "key, because their headers fill a whole frame",
                     count));
   if (const std::uint64_t count = parts.transfer.progress().annotated; count > 0)
-    report_degraded(parts, fmt::format("{} AMQP 1.0 messages show the default exchange and their "
-                                       "queue's name as the routing key",
-                                       count));
+    parts.report_degraded(
+        fmt::format("{} AMQP 1.0 messages show the default exchange and their "
+                    "queue's name as the routing key",
+                    count));
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "broker/migration/handover/broker_probe.h"
 #include "broker/migration/handover/handover.h"
 #include "broker/migration/loss_check.h"
+#include "broker/migration/mqtt/retained_copy.h"
 #include "broker/migration/saved/saved_markers.h"
 #include "broker/migration/transfer/transfer_state.h"
 
@@ -331,6 +332,12 @@ class PreflightCheck {
   void add_warnings_of_the_run() {
     std::ranges::for_each(exchange_warnings(moving_), plan_.warn);
     std::ranges::for_each(topic_warnings(moving_, destination_), plan_.warn);
+    const auto leaves_retained = [this](const std::string& vhost) {
+      return !plan_.retained_topics.empty() ||
+             (!source_.is_rabbitmq() && has_retained_messages(plan_.source, vhost).value_or(true));
+    };
+    if (destination_.is_rabbitmq() && std::ranges::any_of(vhosts_, leaves_retained))
+      add_degradation("Retained MQTT messages stay at the source.");
     if (has_streams_ && destination_.is_rabbitmq())
       add_degradation("The records of streams get new offsets and times.");
     else if (has_streams_ && source_.is_rabbitmq() && plan_.stream_port == 0 &&

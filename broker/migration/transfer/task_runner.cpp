@@ -108,11 +108,12 @@ asio::awaitable<std::uint64_t> TaskRunner::await_room(Worker& worker, const Task
 std::uint64_t TaskRunner::room_without_consumers(const Queue& queue, std::uint64_t places) {
   const bool may_drop = state_.options.allows_degraded;
   state_.of(queue).stays_full = !may_drop;
-  state_.options.warn(
-      fmt::format("{} is full at the destination, and has no consumer there. {}", name_of(queue),
-                  may_drop ? "It drops its first messages for those of the source"
-                           : "Further messages stay at the source, because it would drop others "
-                             "for them. --allow-degraded accepts that loss"));
+  state_.options.warn(fmt::format(
+      "{} is full at the destination, and has no consumer there. {}", name_of(queue),
+      may_drop
+          ? "It drops its first messages for those of the source (accepted with --allow-degraded)"
+          : "Further messages stay at the source, because it would drop others "
+            "for them. --allow-degraded accepts that loss"));
   return may_drop ? UINT64_MAX : places;
 }
 
