@@ -20,6 +20,14 @@ from warren_cluster import CTL, wait_until
 KINDS = ("classic", "quorum", "stream")
 TURN = "Point the clients at the destination now"
 Delivery = collections.namedtuple("Delivery", "method properties body")
+NEW_TIMES, NEW_EXCHANGE = "records have the time of their copy", "messages now show the exchange"
+
+
+def check_degraded(output: str, *allowed: str) -> None:
+    """Fails if --allow-degraded has accepted a result whose warning has none of these texts."""
+    for line in output.splitlines():
+        if "accepted with --allow-degraded" in line:
+            assert any(text in line for text in allowed), f"unexpected: {line}\n{output}"
 
 
 @dataclasses.dataclass
@@ -164,7 +172,7 @@ class House:
                     begun.set()
                     stop.wait(0.005)
 
-    def move(self, source: Place, destination: Place, timeout: float = 120) -> float:
+    def move(self, source: Place, destination: Place, degraded: list[str], timeout: float) -> float:
         """The publisher stops when the move says so. Seconds until it did."""
         begun, stop = threading.Event(), threading.Event()
         with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -179,6 +187,7 @@ class House:
                     stop.set()
                     publisher.result()
                     mover.succeeds(timeout)
+                check_degraded(mover.output, *degraded)
             finally:
                 stop.set()
         return took
@@ -215,9 +224,11 @@ def there_and_back(rabbit: Place, warren: Place, queues_a_kind: int, messages: i
     for source, destination in ((rabbit, warren), (warren, rabbit)):
         house.fill(source, messages)
         backlog = dict(house.sent)
+        degraded = [NEW_TIMES]  # RabbitMQ has no stream plugin.
         if destination is rabbit:
+            degraded.append(NEW_EXCHANGE)
             rabbit.await_no_clients()
-        times.append(house.move(source, destination, timeout))
+        times.append(house.move(source, destination, degraded, timeout))
         house.check(destination, destination is rabbit, backlog)
         assert all(source.count(q) == 0 for q, kind in house.kinds.items() if kind != "stream")
     return times

@@ -50,9 +50,10 @@ class Broker:
             with contextlib.suppress(Exception):
                 self.disconnect()
 
-    def ctl(self, *arguments: object, program: pathlib.Path | str = CTL) -> None:
+    def ctl(self, *arguments: object, program: pathlib.Path | str = CTL) -> str:
         done = subprocess.run(
             [program, "--node", f"127.0.0.1:{self.api.port}", *map(str, arguments)], text=True,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=600)
         print(done.stdout)
         assert done.returncode == 0, f"{arguments[0]} exited with {done.returncode}:\n{done.stdout}"
+        return done.stdout

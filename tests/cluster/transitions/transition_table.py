@@ -10,6 +10,7 @@ from broker_pool import BrokerPool
 from comparison import Loss
 from fleet import Node
 from generated_state import State
+from house import NEW_TIMES, check_degraded
 from running_broker import RABBITMQ, RELEASED, WARREN, Broker, api_path
 from warren_cluster import CTL, wait_until
 
@@ -117,8 +118,9 @@ def move(state: State, _: list[Node], pool: BrokerPool) -> Broker:
     target = prepared_target(pool)
     topics = pool.folder() / "topics"
     topics.write_text("\n".join(state.retained_topics), encoding="utf-8")
-    target.ctl("move_from", f"amqp://guest:guest@127.0.0.1:{state.broker.port}", "--grace", 0,
-               "--retained-topics", topics, "--allow-degraded")  # RabbitMQ has no stream plugin.
+    output = target.ctl("move_from", f"amqp://guest:guest@127.0.0.1:{state.broker.port}",
+                        "--grace", 0, "--retained-topics", topics, "--allow-degraded")
+    check_degraded(output, NEW_TIMES)  # RabbitMQ has no stream plugin.
     return target
 
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 from federation import Site, with_hyphens
-from house import Mover, Place
+from house import NEW_TIMES, Mover, Place, check_degraded
 from warren_cluster import Cluster, wait_until
 
 
@@ -238,6 +238,7 @@ def test_shovels_of_each_shape_move_there_and_back(
         wait_until(lambda: "outbox" in old.names("queues"), what="the late shovel")
         old.close()
         mover.succeeds()
+    check_degraded(mover.output, NEW_TIMES)
     assert old.api.get(old.path("parameters/shovel")) == []
     wait_for_shovels(new, "late", *shapes)
     for site in (remote, new):
@@ -250,6 +251,10 @@ def test_shovels_of_each_shape_move_there_and_back(
     with Mover(place(new), place(old), "--grace", "0", "--allow-degraded") as mover:
         assert mover.end() == 65 and "runs at both ends" in mover.output, mover.output
     wait_for_shovels(new, "records")
+    new.api.do("DELETE", new.path("parameters/shovel", "records"))
+    with Mover(place(new), place(old), "--grace", "0") as last:
+        last.succeeds()
+    check_degraded(mover.output, NEW_TIMES)
     wait_for_shovels(old, "late", *shapes)
     old.publish("amq.topic", "key", b"back")
     expect_exactly(old, "copies", [b"back"])

@@ -17,7 +17,7 @@ import pika
 import proton
 import pytest
 from amqp10_peer import composite, section
-from house import KINDS, TURN, Mover, Place
+from house import KINDS, NEW_TIMES, TURN, Mover, Place, check_degraded
 from mqtt_peer import Will
 from one_node import Node
 from port_blocks import module_ports
@@ -170,7 +170,7 @@ def test_consumers_get_what_rabbitmq_would_have_given_them(places: Places) -> No
     old, new, kept = places
     for place in (old, kept):
         fill(place)
-    assert "read only once" not in move(old, new, "--allow-degraded")
+    check_degraded(move(old, new, "--allow-degraded"), NEW_TIMES)
     for kind in KINDS:
         assert read_amqp091(new, f"{kind} amqp091") == read_amqp091(kept, f"{kind} amqp091"), kind
         expected = read_amqp10(kept, f"{kind} amqp10")
@@ -192,7 +192,9 @@ def test_amqp10_messages_stay_intact_between_warrens_and_back(places: Places) ->
         further = Place(other.wait().port, other.port + 1, old.vhost)
         move(new, further)
         old.await_no_clients()
-        assert "x-original-routing-key" in move(further, old, status=65)
+        said = move(further, old, "--allow-degraded")
+    assert "x-original-routing-key" in said and "accepted with" in said
+    check_degraded(said, "AMQP 1.0 messages show the default exchange")
     back, expected = (read_amqp10(place, "classic amqp10") for place in (old, kept))
     assert [one["bare"] for one in back] == [one["bare"] for one in expected]
     assert back[1]["annotations"][0]["x-original-routing-key"] == "both"
@@ -424,3 +426,17 @@ def test_retained_messages_move_where_their_topics_are_known(places: Places,
         assert "the source lists 6 that port" in move(
             new, further, "--mqtt", f"mqtt://{wrong_broker}", status=65)
         assert "Copied 6 retained" in move(new, further)
+
+
+def test_retained_messages_stay_out_of_rabbitmq_only_with_consent(places: Places) -> None:
+    rabbit, warren, _ = places
+    move(warren.make(), rabbit)
+    with device(warren) as publisher:
+        publisher.publish("state", b"on", retain=True)
+    assert "Retained MQTT messages stay" in move(warren, rabbit, "--dry-run", status=65)
+    warning = f"retained MQTT messages in vhost '{warren.vhost}' stay at the source"
+    assert warning in move(warren, rabbit, status=65)
+    said = move(warren, rabbit, "--allow-degraded")
+    check_degraded(said, warning)
+    with pytest.raises(AssertionError):
+        check_degraded(said, NEW_TIMES)

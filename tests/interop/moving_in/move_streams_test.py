@@ -9,7 +9,7 @@ from typing import Any
 
 import pika
 import pytest
-from house import TURN, Mover, Place
+from house import NEW_TIMES, TURN, Mover, Place, check_degraded
 from kafka_client import ERROR, NEVER, THROTTLE, KafkaClient, by_topic, one_partition, succeeded
 from kafka_peer import INT32, INT64, Api, Record
 from move_source_test import fill, proxy
@@ -97,6 +97,7 @@ def places(rabbit: RabbitMQ, node: Node, request: pytest.FixtureRequest) -> Iter
 def move(source: Place, destination: Place, status: int = 0, *options: str, http: str = "") -> str:
     with Mover(source, destination, "--no-wait", *options, http=http) as mover:
         assert mover.end() == status, mover.output
+    check_degraded(mover.output, NEW_TIMES)
     return mover.output
 
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import pika
 import pytest
-from house import TURN, Mover, Place, there_and_back
+from house import NEW_TIMES, TURN, Mover, Place, check_degraded, there_and_back
 from move_source_test import places as places
 from one_node import Node
 from port_blocks import module_ports
@@ -30,6 +30,7 @@ def node() -> Iterator[Node]:
 def move(source: Place, destination: Place, *options: str) -> str:
     with Mover(source, destination, "--no-wait", *options) as mover:
         mover.succeeds()
+    check_degraded(mover.output, NEW_TIMES)
     return mover.output
 
 

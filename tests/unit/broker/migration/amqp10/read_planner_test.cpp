@@ -176,17 +176,27 @@ TEST(ReadPlanner, RequeuedMessagesKeepTheirOrderAndMarkWhateverTheirNumber) {
   for (std::size_t requeued = 0; requeued < 28; ++requeued)
     for (const int variant : {0, 1, 2, 3}) {
       const std::string letters = std::string(requeued, 'r') + "bbb";
-      ModelQueue queue(planner_options(variant % 2 == 1, 20), stored_messages(letters));
+      ReadPlanner::Options options = planner_options(variant % 2 == 1, 20);
+      // Messages of a quorum queue that look alike need a window that covers them.
+      if (variant == 3 && requeued >= options.window) options.window = 32;
+      ModelQueue queue(options, stored_messages(letters));
       queue.shows_numbers = variant < 2;
       queue.run();
-      if (queue.planner.is_ambiguous()) {
-        ASSERT_TRUE(variant == 3 && requeued >= 4 && queue.moved.empty()) << letters;
-        continue;
-      }
       ASSERT_EQ(queue.numbers(), numbers_below(letters.size())) << letters << " " << variant;
       for (std::size_t at = 0; at < letters.size(); ++at)
         ASSERT_EQ(queue.moved[at].redelivered, at < requeued);
     }
+}
+
+TEST(ReadPlanner, AWindowOfRequeuedLookalikesStaysAtTheSource) {
+  for (std::size_t requeued = 4; requeued < 28; ++requeued) {
+    ModelQueue queue(planner_options(true, 20),
+                     stored_messages(std::string(requeued, 'r') + "bbb"));
+    queue.shows_numbers = false;
+    queue.run();
+    ASSERT_TRUE(queue.planner.is_ambiguous() && queue.moved.empty()) << requeued;
+    ASSERT_EQ(queue.ready.size(), requeued + 3);
+  }
 }
 
 TEST(ReadPlanner, MessagesWithEqualBodiesAndUnevenCountsAreNotConfused) {
