@@ -4,6 +4,7 @@ import re
 
 import pika
 import pytest
+import timing
 from injected_bug import SUSPENDED, restart_until, start
 
 
@@ -26,4 +27,9 @@ def test_a_prepared_transaction_reaches_the_copy(fleet, tmp_path):
     restore = "restore", "--topic", "orders", tmp_path / "saved"
     assert "still being committed" in node.ready().ctl("--timeout", 10, *restore, code=69)
     copy = re.search("now in topic '(.*?)'", node.kill().start().ready().ctl(*restore))[1]
-    assert node.queue(f"{copy}-0")["messages"] == 1
+    with node.connect() as connection:
+        channel = connection.channel()
+        channel.basic_qos(prefetch_count=1)
+        records = channel.consume(f"{copy}-0", arguments={"x-stream-offset": "first"},
+                                  inactivity_timeout=timing.HANG_S)
+        assert next(records)[2] == b"prepared"
