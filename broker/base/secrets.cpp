@@ -4,7 +4,6 @@
 #include <array>
 #include <cstddef>
 #include <cstring>
-#include <utility>
 #include <vector>
 
 namespace warren {
@@ -13,65 +12,32 @@ namespace {
 
 constexpr std::string_view scheme_separator = "://";
 
-// Whether the text, which follows "://", has no account, or ends with a host behind its account.
-bool reaches_host(std::string_view text) {
-  if (text.contains('@') || text.starts_with('[')) return true;
-  const std::string_view authority = text.substr(0, text.find_first_of("/?"));
-  const std::size_t colon = authority.find(':');
-  return colon == text.npos || (colon + 1 < authority.size() &&
-                                authority.find_first_not_of("0123456789", colon + 1) == text.npos);
+// Returns where the value of the first secret query parameter begins, or npos.
+std::size_t find_secret_parameter(std::string_view text) {
+  for (std::size_t start = text.find_first_of("?&"); start != text.npos;) {
+    const std::size_t end = text.find_first_of("?&=", start + 1);
+    if (end != text.npos && text[end] == '=' &&
+        is_secret_name(text.substr(start + 1, end - start - 1)))
+      return end + 1;
+    start = text.find_first_of("?&", end);
+  }
+  return text.npos;
 }
 
-// `uri` is the text after "://". Appends views into it, which are in order and do not overlap.
-void find_secrets_in_uri(std::string_view uri, std::vector<std::string_view>& secrets) {
-  std::vector<std::pair<std::size_t, std::size_t>> ranges;
-  std::size_t at = uri.rfind('@');
-  for (std::size_t start = uri.find_first_of("?&"); start != uri.npos;) {
-    std::size_t end = uri.find_first_of("?&=", start + 1);
-    if (end != uri.npos && uri[end] == '=' &&
-        is_secret_name(uri.substr(start + 1, end - start - 1))) {
-      const std::size_t value = end + 1;
-      end = std::min(uri.find('&', value), uri.size());
-      ranges.emplace_back(value, end);
-      if (value <= at && at < end && reaches_host(uri.substr(0, start))) at = uri.rfind('@', start);
-    }
-    start = uri.find_first_of("?&", end);
-  }
-  if (const std::size_t colon = uri.find(':'); at != uri.npos && colon < at)
-    ranges.emplace_back(colon + 1, at);
-  std::ranges::sort(ranges);
-  for (auto range = ranges.begin(); range != ranges.end();) {
-    auto [start, end] = *range;
-    for (; range != ranges.end() && range->first <= end; ++range)
-      end = std::max(end, range->second);
-    secrets.push_back(uri.substr(start, end - start));
-  }
-}
-
-// Where the next URI of a list begins. Any other "://" may be part of a password.
-std::size_t end_of_uri(std::string_view text, std::string_view terminators) {
-  constexpr std::array<std::string_view, 6> schemes{"amqp://",  "amqps://", "http://",
-                                                    "https://", "ldap://",  "ldaps://"};
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (terminators.contains(text[at])) return at;
-    const auto follows = [&](std::string_view one) { return text.substr(at + 1).starts_with(one); };
-    if (std::string_view(" ,;'").contains(text[at]) && std::ranges::any_of(schemes, follows))
-      return at;
-  }
-  return text.size();
-}
-
+// Returns views into the text, which are in order and do not overlap. An unescaped password can
+// contain any separator, so the text is not split into URIs or parameters.
 std::vector<std::string_view> find_uri_secrets(std::string_view text) {
+  if (!text.contains(scheme_separator)) return {};
+  text.remove_prefix(text.find(scheme_separator) + scheme_separator.size());
+  const std::size_t colon = text.find(':');
+  const std::size_t at = text.rfind('@');
+  const std::size_t value = find_secret_parameter(text);
   std::vector<std::string_view> secrets;
-  // A quote ends a URI only in a text that quotes it, such as JSON. Elsewhere it may be part of a
-  // password.
-  const char* const terminators = text.find('"') < text.find(scheme_separator) ? "\"\n" : "\n";
-  while (text.contains(scheme_separator)) {
-    text.remove_prefix(text.find(scheme_separator) + scheme_separator.size());
-    const std::size_t end = end_of_uri(text, terminators);
-    find_secrets_in_uri(text.substr(0, end), secrets);
-    text.remove_prefix(end);
+  if (at != text.npos && colon < at) {
+    if (value <= at) return {text.substr(std::min(colon + 1, value))};
+    secrets.push_back(text.substr(colon + 1, at - colon - 1));
   }
+  if (value != text.npos) secrets.push_back(text.substr(value));
   return secrets;
 }
 

@@ -16,7 +16,8 @@ inline constexpr std::string_view hidden_secret = "********";
 bool is_secret_name(std::string_view name);
 
 // Hides the password and the secret query parameters of each URI in the text. Malformed URIs are
-// the ones that errors quote, so everything up to the last @ of a URI counts as its account.
+// the ones that errors quote, so a password extends to the last @ of the text, and a secret
+// parameter to its end.
 std::string without_uri_secrets(std::string_view text);
 
 // Overwrites the secrets in main()'s arguments, which every user of the machine can read in the

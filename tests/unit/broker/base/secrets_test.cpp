@@ -27,20 +27,23 @@ TEST(Secrets, APasswordIsHiddenEvenIfItIsNotEscaped) {
 
 TEST(Secrets, APasswordMayLookLikeAnotherUriOrAQuery) {
   for (const std::string password : {"p://q", "://", "p@q://r", "amqp://q", "p,q://r:s",
-                                     "p?token=q&r", "1?token=q&r", "p@q?token=r&s"})
+                                     "p,amqp://q", "p@h,amqp://q:r", "1 http://q", "p\nq"})
     EXPECT_EQ(without_uri_secrets("amqp://u:" + password + "@h:1/v"), "amqp://u:********@h:1/v");
-  EXPECT_EQ(without_uri_secrets("amqp://u:p?token=q@h:1/v"), "amqp://u:********");
+  for (const std::string password :
+       {"p?token=q", "p?token=q&r", "1?token=q", "1?token=q&r", "p@q?token=r", "p@q?token=r&s"})
+    EXPECT_EQ(without_uri_secrets("amqp://u:" + password + "@h:1/v"), "amqp://u:********");
   EXPECT_EQ(without_uri_secrets("amqps://h?password=p://q"), "amqps://h?password=********");
 }
 
-TEST(Secrets, EveryUriAndItsQueryAreSearched) {
-  EXPECT_EQ(without_uri_secrets("amqp://a:b@h,amqps://i:1?password=c@d&verify=x"),
-            "amqp://a:********@h,amqps://i:1?password=********&verify=x");
+TEST(Secrets, ASecretParameterExtendsToTheEnd) {
+  EXPECT_EQ(without_uri_secrets("amqp://a:b@h,amqps://i:1?verify=x&password=c&d,amqp://e"),
+            "amqp://a:********@h,amqps://i:1?verify=x&password=********");
+  EXPECT_EQ(without_uri_secrets("amqps://h?password=p:q@r"), "amqps://h?password=********");
 }
 
-TEST(Secrets, AQuotedUriEndsAtItsQuote) {
-  EXPECT_EQ(without_uri_secrets(R"(["amqp://a:b@h", "amqp://i:1", "c@d"])"),
-            R"(["amqp://a:********@h", "amqp://i:1", "c@d"])");
+TEST(Secrets, AQuoteDoesNotEndAPassword) {
+  EXPECT_EQ(without_uri_secrets(R"(["amqp://a:b"c@h", "amqp://i:1"])"),
+            R"(["amqp://a:********@h", "amqp://i:1"])");
 }
 
 TEST(Secrets, ArgumentsAreOverwrittenInPlace) {
