@@ -259,12 +259,16 @@ class Shovel::Impl {
     co_return *source.queue;
   }
 
-  asio::awaitable<Outcome<>> attempt() {
+  asio::awaitable<Outcome<>> connect() {
     const Outcome<Uri> from = address_of(definition_.source);
     const Outcome<Uri> to = address_of(definition_.destination);
     if (!from || !to) co_return std::unexpected(from ? to.error() : from.error());
-    if (auto opened = co_await engine_.open(*from, *to, "Shovel " + identity_.name); !opened)
-      co_return opened;
+    engine_.set_attaches_on_subscribe(cursor_.has_position());
+    co_return co_await engine_.open(*from, *to, "Shovel " + identity_.name);
+  }
+
+  asio::awaitable<Outcome<>> attempt() {
+    if (auto connected = co_await connect(); !connected) co_return connected;
     const Outcome<std::string> queue = co_await declare();
     if (!queue) co_return std::unexpected(queue.error());
     if (auto opened = co_await cursor_.open(*queue, is_stream(*queue)); !opened) co_return opened;
@@ -289,20 +293,19 @@ class Shovel::Impl {
   asio::awaitable<Outcome<>> transfer(TransferRequest request) {
     set_running();
     Outcome<TransferResult> result = co_await engine_.transfer(request);
-    if (result == TransferResult::deferred) result = co_await rewind(std::move(request));
+    if (!result && cursor_.withdraw_start_after(result.error())) {
+      request.arguments = cursor_.consumer_arguments();
+      const Outcome<> connected = co_await connect();
+      running_ = connected.has_value();
+      if (!connected) co_return connected;
+      result = co_await engine_.transfer(std::move(request));
+    }
     running_ = false;
     const bool was_stalled = !reason_.empty() || engine_.destination_end().is_blocked();
     // Streams are excluded, because they count no deliveries.
     if (!result && was_stalled && result.error().starts_with("the source"))
       lost_source_while_stalled_ = !definition_.source.exchange && cursor_.is_stream() == false;
     co_return without_value(result);
-  }
-
-  asio::awaitable<Outcome<TransferResult>> rewind(TransferRequest request) {
-    if (const Outcome<> opened = co_await cursor_.open(request.queue, true); !opened)
-      co_return std::unexpected(opened.error());
-    request.arguments = cursor_.consumer_arguments();
-    co_return co_await engine_.transfer(std::move(request));
   }
 
   TransferRequest request_for(const std::string& queue) {
@@ -316,7 +319,6 @@ class Shovel::Impl {
             .may_fan_out = may_fan_out(),
             .address =
                 [this, forwarding](Message& message) {
-                  if (cursor_.must_rewind_before(message)) return false;
                   cursor_.on_published(message);
                   forwarding.apply(message, std::chrono::system_clock::now());
                   return true;

@@ -12,6 +12,7 @@
 #include "broker/amqp_codec/properties.h"
 #include "broker/amqp_codec/table.h"
 #include "broker/runtime/log.h"
+#include "broker/shovel/amqp10/link.h"
 
 namespace warren::shovel {
 
@@ -91,7 +92,6 @@ StreamCursor::StreamCursor(const Definition& definition, TransferEngine& engine,
 asio::awaitable<Outcome<>> StreamCursor::open(std::string queue, std::optional<bool> is_stream) {
   if (engine_.is_stopping()) co_return fault("stopped");
   published_.clear();
-  may_have_missed_ = false;
   is_stream_ = is_stream;
   arguments_ = definition_.consumer_arguments;
   const amqp::FieldValue* configured = definition_.consumer_arguments.find(stream_offset_name);
@@ -108,10 +108,6 @@ asio::awaitable<Outcome<>> StreamCursor::open(std::string queue, std::optional<b
       *position_ = {.source = source_, .since_s = static_cast<std::uint64_t>(std::time(nullptr))};
     co_return Outcome<>();
   }
-  // A probe could delete an auto-delete queue, so the first message tells what the source is.
-  may_have_missed_ = !is_stream.has_value() && configured == nullptr && !position_->record &&
-                     position_->since_s != 0;
-  if (may_have_missed_) co_return Outcome<>();
   if (const Outcome<> verified = co_await verify(queue); !verified)
     co_return fault("the source: {}", verified.error());
   if (position_->source.empty()) co_return Outcome<>();
@@ -136,14 +132,14 @@ asio::awaitable<Outcome<>> StreamCursor::verify(std::string queue) {
   TransferEnd& source = engine_.source_end();
   const Inbox& inbox = source.inbox();
   const std::optional<StreamPosition::Record> expected = position_->record;
+  // The end of a probe would delete an auto-delete queue. A queue ignores or refuses a start time.
+  if (!expected) co_return Outcome<>();
   Subscription probe{.queue = queue, .prefetch = 1, .limit = 1};
-  probe.arguments.add(
-      stream_offset_name,
-      expected ? amqp::FieldValue(static_cast<std::int64_t>(expected->offset)) : start());
+  probe.arguments.add(stream_offset_name, static_cast<std::int64_t>(expected->offset));
   const Outcome<> subscribed = co_await source.subscribe(std::move(probe));
   source.flush();
   const auto deadline = Clock::now() + missing_record_timeout;
-  while (expected && inbox.error.empty() && inbox.messages.empty() && Clock::now() < deadline)
+  while (inbox.error.empty() && inbox.messages.empty() && Clock::now() < deadline)
     if (!source.resume()) co_await engine_.event().wait(deadline);
   if (engine_.is_stopping()) co_return fault("stopped");
   if (!subscribed && (inbox.code == 406 || inbox.error.contains(stream_offset_name))) {
@@ -152,9 +148,9 @@ asio::awaitable<Outcome<>> StreamCursor::verify(std::string queue) {
     is_stream_ = false;
   } else if (!inbox.error.empty() || !inbox.problem.empty()) {
     co_return std::unexpected(inbox.error.empty() ? inbox.problem : inbox.error);
-  } else if (expected && !inbox.messages.empty()) {
+  } else if (!inbox.messages.empty()) {
     compare(stream_record_of(inbox.messages.front()));
-  } else if (expected) {
+  } else {
     // The silence proves nothing unless the stream delivers other records.
     auto found = co_await read_one_record(engine_, queue, "first");
     if (found && !*found) co_return fault("its stream is empty or does not deliver");
@@ -195,8 +191,16 @@ std::optional<std::uint64_t> StreamCursor::confirmed_offset() const {
   return position_->record->offset;
 }
 
-bool StreamCursor::must_rewind_before(const Message& message) {
-  return std::exchange(may_have_missed_, false) && stream_record_of(message).has_value();
+bool StreamCursor::withdraw_start_after(const std::string& error) {
+  if (engine_.is_stopping() || position_->record || !arguments_.contains(stream_offset_name) ||
+      definition_.consumer_arguments.contains(stream_offset_name))
+    return false;
+  // Brokers with other addresses than RabbitMQ's may refuse the filter in any words.
+  const bool may_lack_filter = error.contains(Link::attach_failure) &&
+                               !definition_.source.address.value_or("").starts_with("/queues/");
+  if (!may_lack_filter && !error.contains(stream_offset_name)) return false;
+  arguments_ = definition_.consumer_arguments;
+  return true;
 }
 
 void StreamCursor::on_published(const Message& message) {
@@ -204,6 +208,7 @@ void StreamCursor::on_published(const Message& message) {
   const std::optional<StreamPosition::Record> record = stream_record_of(message);
   is_stream_ = record.has_value();
   if (!record) {
+    arguments_ = definition_.consumer_arguments;
     published_.clear();
     *position_ = {};
     return;

@@ -32,9 +32,10 @@ class StreamCursor {
   // Known from the first message at the latest.
   std::optional<bool> is_stream() const { return is_stream_; }
 
-  // True if the message shows that the source is a stream, which may have got records during an
-  // interruption. Leave the message, and call open() again for a stream.
-  bool must_rewind_before(const Message& message);
+  bool has_position() const { return !position_->source.empty(); }
+  // Call after a failed transfer. Returns true if the source has refused the start time because it
+  // is not a stream. Repeat the transfer then, with the new consumer_arguments().
+  bool withdraw_start_after(const std::string& error);
   void on_published(const Message& message);
   // The oldest `count` published messages are confirmed.
   void on_confirmed(std::uint64_t count, std::optional<std::uint64_t> remaining);
@@ -52,7 +53,6 @@ class StreamCursor {
   std::string source_;       // as in StreamPosition
   amqp::FieldTable arguments_;
   std::optional<bool> is_stream_;
-  bool may_have_missed_ = false;  // the consumer has started at `next`, not at the position
   std::deque<StreamPosition::Record> published_;  // at most one window
 };
 

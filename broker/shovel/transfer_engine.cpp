@@ -40,7 +40,8 @@ void TransferEngine::replace_end(Side side, const std::string& name) {
   std::unique_ptr<TransferEnd>& end = is_source ? source_ : destination_;
   const std::shared_ptr<Allowance> allowance = is_source ? allowance_ : nullptr;
   if (const auto& address = is_source ? addresses_.source : addresses_.destination) {
-    end = std::make_unique<Link>(event_, allowance, name, *address);
+    end = std::make_unique<Link>(event_, allowance, name, *address,
+                                 is_source && attaches_on_subscribe_);
   } else if (pool_) {
     auto channel = std::make_unique<Channel>(event_, allowance, name, pool_, side);
     if (is_source ? isolates_source_ : isolates_destination_) channel->avoid_sharing();

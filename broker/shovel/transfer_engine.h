@@ -36,6 +36,9 @@ class TransferEngine {
 
   // Call before open(). A pool's connections always ask. See Channel::has_native_frames().
   void ask_for_native_frames() { wants_native_frames_ = true; }
+  // Call before open(). An AMQP 1.0 source then needs no second link for a filter. Detaching the
+  // first one would delete an auto-delete queue.
+  void set_attaches_on_subscribe(bool value) { attaches_on_subscribe_ = value; }
   // Opens each connection that is not open. The brokers list the connections under `name`.
   asio::awaitable<Outcome<>> open(Uri from, Uri to, std::string name);
   // Closes the connection to the destination, and opens a new one.
@@ -85,7 +88,7 @@ class TransferEngine {
   const std::shared_ptr<ConnectionPool> pool_;
   std::unique_ptr<TransferEnd> source_, destination_;
   TransferStatus status_;
-  bool wants_native_frames_ = false;
+  bool wants_native_frames_ = false, attaches_on_subscribe_ = false;
   // The last channel of that side may have made the broker close its connection.
   bool isolates_source_ = false, isolates_destination_ = false;
 };

@@ -38,7 +38,8 @@ amqp_client::Amqp10Link::Options receiver_options(const Subscription& subscripti
 }  // namespace
 
 Link::Link(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance,
-           const std::string& name, const std::optional<std::string>& address)
+           const std::string& name, const std::optional<std::string>& address,
+           bool attaches_on_subscribe)
     : TransferEnd(std::move(event)), name_(name), address_(address) {
   using amqp_client::Amqp10Connection;
   constexpr std::uint32_t frame_bytes = 16u << 10;  // keeps the read buffer small
@@ -47,7 +48,7 @@ Link::Link(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowan
       .handshake = {.product = "Warren", .name = name, .max_frame_size = frame_bytes},
       .link = {.role = deliveries_ ? amqp10::Role::receiver : amqp10::Role::sender,
                .address = address.value_or(""),
-               .is_absent = !address},
+               .is_absent = !address || attaches_on_subscribe},
       .read_sizes = {2u << 10, frame_bytes + (4u << 10)}};
   const auto on_settled = [this](const amqp_client::Settlement& range) {
     inbox_.confirms.push_back({range.last, range.first < range.last, range.accepted, range.first});
@@ -99,7 +100,8 @@ void Link::for_each_body(const std::function<void(Body&)>& visit) {
 
 asio::awaitable<Outcome<>> Link::subscribe(Subscription subscription) {
   // Arguments become the filters of a new link.
-  const bool attaches = !address_ || !subscription.arguments.empty();
+  const bool attaches =
+      !address_ || !subscription.arguments.empty() || !connection_->link().is_attached();
   if (address_ && attaches)
     if (Outcome<> detached = co_await detach(); !detached) co_return detached;
   if (attaches && is_connected()) {

@@ -19,7 +19,8 @@ class Link final : public TransferEnd {
   // The broker lists the connection under `name`. Without an address it is a source that attaches
   // to the queue of each subscription, with the addresses and options of RabbitMQ 4.
   Link(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance,
-       const std::string& name, const std::optional<std::string>& address);
+       const std::string& name, const std::optional<std::string>& address,
+       bool attaches_on_subscribe = false);
   ~Link() override { connection_->close(); }
 
   // The error of a subscribe() that the broker has refused begins with this.

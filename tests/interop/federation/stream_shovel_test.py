@@ -1,6 +1,5 @@
 """A shovel from a stream continues after its last confirmed record."""
 
-import itertools
 import json
 import pathlib
 import time
@@ -80,14 +79,24 @@ def test_a_remote_stream_is_not_skipped_before_its_first_record(
     start(remote, paused=True)
     append(source, range(3))
     start(remote, src_uri=source.uri, **keys)
-    numbers = itertools.count(3)
+    expect(remote, range(3))
 
-    def has_copied() -> bool:
-        source.publish("", "log", b"%d" % next(numbers))
-        return remote.depth("copy") > 0
 
-    wait_until(has_copied, what="a record that shows the source to be a stream")
-    expect(remote, range(next(numbers)))
+@pytest.mark.parametrize("broker", ["up", "rabbit_site"])
+@pytest.mark.parametrize("keys", [{}, {"src_protocol": "amqp10", "src_address": "/queues/log"}])
+def test_an_offset_in_the_first_message_does_not_delete_an_auto_delete_queue(
+        request: pytest.FixtureRequest, remote: Site, broker: str, keys: Row) -> None:
+    source: Site = request.getfixturevalue(broker)
+    source.channel.queue_declare("log", durable=True)
+    start(remote, src_uri=source.uri, **keys)
+    start(remote, paused=True)
+    source.channel.queue_delete("log")
+    source.channel.queue_declare("log", durable=True, auto_delete=True)
+    source.publish("", "log", b"0", b"1", b"2", headers={"x-stream-offset": 70})
+    start(remote, src_uri=source.uri, reconnect_delay=0, **keys)
+    expect(remote, range(3))
+    append(source, range(3, 5))
+    expect(remote, range(3, 5))
 
 
 @pytest.mark.parametrize("count", [pytest.param(1, marks=pytest.mark.slow), 4])
