@@ -37,13 +37,20 @@ void Consumers::remove(ConsumerState& state, const DispatcherConfig& config) {
   if (active_ == &state) active_ = nullptr;
   drop_octets(state, state.octets);
   index_.edit().erase(std::pair(state.session, state.consumer.number));
-  std::erase_if(all_, [&](const auto& owned) { return owned.get() == &state; });
+  const auto from = std::ranges::lower_bound(all_, state.consumer.seniority, {}, seniority_of);
+  all_.erase(std::find_if(from, all_.end(), [&](const auto& one) { return one.get() == &state; }));
   if (all_.empty()) {
     index_.reset();
     rings_.reset();
     filtered_.reset();
   }
-  elect(config);
+  if (!single_active_ || !are_standbys_equal_) return elect(config);
+  if (active_ != nullptr) return;
+  const auto next =
+      std::ranges::find_if(all_, [](const auto& one) { return one->attached && !one->absent; });
+  if (next == all_.end()) return;
+  active_ = next->get();
+  refresh(*active_, config);
 }
 
 void Consumers::move_last(ConsumerState& state, Seniority seniority) {
@@ -220,7 +227,13 @@ void Consumers::elect(const DispatcherConfig& config) {
                         best->consumer.priority <= active_->consumer.priority;
     if (!better) active_ = best;
   }
-  yields_ = active_ != nullptr && std::ranges::any_of(all_, [this](const auto& state) {
+  const auto is_equal = [this](const auto& state) {
+    return state.get() == active_ ||
+           (state->outstanding == 0 && state->consumer.priority == active_->consumer.priority);
+  };
+  are_standbys_equal_ = active_ != nullptr && std::ranges::all_of(all_, is_equal);
+  yields_ = active_ != nullptr && !are_standbys_equal_ &&
+            std::ranges::any_of(all_, [this](const auto& state) {
               return state->attached && state->consumer.priority > active_->consumer.priority;
             });
   if (before != nullptr && before != active_) refresh(*before, config);
@@ -236,12 +249,12 @@ void Consumers::elect_anew(const DispatcherConfig& config) {
 
 ConsumerState* Consumers::privileged() const {
   if (single_active_) return active_;
-  return all_.size() == 1 && all_.front()->consumer.exclusive ? all_.front().get() : nullptr;
+  return exclusive() ? all_.front().get() : nullptr;
 }
 
+// An exclusive consumer is admitted only alone.
 bool Consumers::exclusive() const {
-  return std::any_of(all_.begin(), all_.end(),
-                     [](const auto& state) { return state->consumer.exclusive; });
+  return all_.size() == 1 && all_.front()->consumer.exclusive;
 }
 
 void Consumers::for_each_waiting(const std::function<void(ConsumerState&)>& visit) const {
@@ -277,10 +290,12 @@ void Consumers::leave_ring(ConsumerState& state) {
   auto& rings = rings_.edit();
   auto it = rings.find(state.consumer.priority);
   auto& ring = it->second;
+  const auto is_earlier = [&](const ConsumerState* other) { return other->turn < state.turn; };
   if (ring.front() == &state)
     ring.pop_front();
   else
-    ring.erase(std::find(ring.begin(), ring.end(), &state));
+    ring.erase(
+        std::find(std::partition_point(ring.begin(), ring.end(), is_earlier), ring.end(), &state));
   if (ring.empty() && rings.size() > 1) rings.erase(it);
   state.queued = false;
 }

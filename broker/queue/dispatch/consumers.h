@@ -139,6 +139,8 @@ class Consumers {
   ConsumerState* active_ = nullptr;
   bool single_active_ = false;
   bool yields_ = false;  // the active one, to a higher priority, once it holds nothing
+  // The others hold nothing and have the priority of the active one, so only seniority counts.
+  bool are_standbys_equal_ = false;
   std::uint64_t turns_ = 0, reached_ = 0;  // ever; whose was served last
   // These are freed when the last consumer leaves.
   Lazy<std::map<std::pair<SessionId, ConsumerNumber>, ConsumerState*>> index_;

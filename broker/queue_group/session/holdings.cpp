@@ -30,11 +30,17 @@ MessageId Holdings::message_of(const Key& key) const {
 void Holdings::erase(const Key& key) {
   held_.erase(key);
   if (!moved_.empty()) moved_.erase(key);
+  if (held_.empty()) drop_index();
+}
+
+void Holdings::drop_index() {
+  if (std::exchange(scans_, 0) != 0) by_channel_.clear();
 }
 
 void Holdings::add(QueueId queue, queue::Held& held, std::uint64_t channel,
                    ConsumerNumber consumer) {
   constexpr std::uint64_t alias_step = std::uint64_t{1} << 56;
+  drop_index();
   Key key{held.checkout, queue, held.message};
   const Holding holding{channel, consumer, held.checkout};
   while (!moved_.empty() && moved_.contains(key))
@@ -52,11 +58,20 @@ std::optional<queue::Held> Holdings::take(QueueId queue, const queue::Held& held
   return now;
 }
 
-std::map<QueueId, std::vector<queue::Held>> Holdings::of_channel(std::uint64_t channel) const {
+std::map<QueueId, std::vector<queue::Held>> Holdings::of_channel(std::uint64_t channel) {
+  constexpr std::size_t scans_before_index = 32;
+  if (++scans_ == scans_before_index)
+    held_.for_each(
+        [&](const Key& key, const Holding& one) { by_channel_[one.channel].push_back(key); });
   std::map<QueueId, std::vector<queue::Held>> found;
-  held_.for_each([&](const Key& key, const Holding& holding) {
-    if (holding.channel == channel) found[key.queue].push_back(key.held());
-  });
+  if (scans_ < scans_before_index) {
+    held_.for_each([&](const Key& key, const Holding& holding) {
+      if (holding.channel == channel) found[key.queue].push_back(key.held());
+    });
+  } else if (const auto keys = by_channel_.find(channel); keys != by_channel_.end()) {
+    for (const Key& key : keys->second)
+      if (held_.find(key) != nullptr) found[key.queue].push_back(key.held());
+  }
   for (auto& [queue, held] : found)
     std::sort(held.begin(), held.end());
   return found;
@@ -114,6 +129,7 @@ std::vector<MovedHolding> Holdings::of_queue(QueueId queue) const {
 }
 
 void Holdings::adopt(QueueId queue, std::span<const MovedHolding> holdings) {
+  drop_index();
   CheckoutId checkout;
   for (const MovedHolding& holding : holdings) {
     const Key key{holding.known.checkout, queue, holding.known.message};

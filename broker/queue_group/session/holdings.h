@@ -25,7 +25,7 @@ class Holdings {
   // The holding ends: what to settle, as the leader knows it. Nothing: not held (any more).
   std::optional<queue::Held> take(QueueId queue, const queue::Held& held);
   // A channel's, by queue, as the channel knows them; they stay.
-  std::map<QueueId, std::vector<queue::Held>> of_channel(std::uint64_t channel) const;
+  std::map<QueueId, std::vector<queue::Held>> of_channel(std::uint64_t channel);
 
   struct Claimed {
     QueueId queue;
@@ -77,9 +77,14 @@ class Holdings {
   std::vector<Key> sorted_keys() const;
   MessageId message_of(const Key& key) const;
   void erase(const Key& key);
+  void drop_index();
 
   SequentialMap<Key, Holding, KeyHash> held_;
   std::map<Key, MessageId> moved_;  // the ids in this group of holdings from another one
+  // This index is built only when many channels close in a row, so that deliveries do not pay for
+  // it. It may list holdings that have ended.
+  std::map<std::uint64_t, std::vector<Key>> by_channel_;
+  std::size_t scans_ = 0;  // by of_channel(), since a holding was added
 };
 
 }  // namespace warren::queue_group

@@ -7,9 +7,22 @@ namespace warren::queue_group {
 
 using Phase = session::ClientStream::Phase;
 
+SessionConsumers::Consuming& SessionConsumers::add(const queue::Consumer& consumer) {
+  by_channel_.emplace(consumer.channel, consumer.number);
+  Consuming& added = consumers_[consumer.number];
+  added.consumer = consumer;
+  return added;
+}
+
+SessionConsumers::ByNumber::node_type SessionConsumers::remove(ConsumerNumber number) {
+  auto gone = consumers_.extract(number);
+  if (gone) by_channel_.erase({gone.mapped().consumer.channel, number});
+  return gone;
+}
+
 void SessionConsumers::consume(const ConsumeRequest& request, Ticket ticket, BootTime now) {
   const ConsumerNumber number = request.consumer.number;
-  consumers_[number].consumer = request.consumer;
+  add(request.consumer);
   const auto replied = [this, number, ticket](Result<StreamReply> reply, bool late, BootTime then) {
     const auto answer = reply_as<queue::ConsumeReply>(std::move(reply));
     // Cancel a consumer that is no longer wanted: the caller was told that the request failed, or
@@ -18,7 +31,7 @@ void SessionConsumers::consume(const ConsumeRequest& request, Ticket ticket, Boo
     if (answer && (late || at == consumers_.end())) cancel_at_leader(number, nullptr, then);
     if (late) return;
     if (!answer) {
-      consumers_.erase(number);
+      remove(number);
       return notifications_.answer(ticket, std::unexpected(answer.error()));
     }
     if (at != consumers_.end()) {
@@ -48,17 +61,30 @@ void SessionConsumers::cancel(ConsumerNumber number, Ticket ticket, BootTime now
   cancel_at_leader(number, [this, ticket] { notifications_.answer(ticket, Heard()); }, now);
 }
 
+// Cancels use at most half of the stream's requests. A full stream would refuse the requests of
+// other clients, and also further cancels, whose consumers would then stay at the leader.
 void SessionConsumers::cancel_at_leader(ConsumerNumber number, std::function<void()> done,
                                         BootTime now) {
-  auto replied = [this, number, done = std::move(done)](const auto&, bool late, BootTime) {
+  if (cancels_in_flight_ >= session::ClientLimits().requests / 2) {
+    waiting_cancels_.emplace_back(number, std::move(done));
+    return;
+  }
+  ++cancels_in_flight_;
+  auto replied = [this, number, done = std::move(done)](const auto&, bool late, BootTime then) {
     forget(number);
-    if (done && !late) done();
+    if (late) return;
+    --cancels_in_flight_;
+    if (done) done();
+    if (waiting_cancels_.empty()) return;
+    auto next = std::move(waiting_cancels_.front());
+    waiting_cancels_.pop_front();
+    cancel_at_leader(next.first, std::move(next.second), then);
   };
   requests_.ask(CancelRequest{number}, std::move(replied), now);
 }
 
 void SessionConsumers::forget(ConsumerNumber number) {
-  const auto gone = consumers_.extract(number);
+  const auto gone = remove(number);
   if (!gone) return;
   const Consuming& one = gone.mapped();
   if (one.reading && one.consumer.reading->tracked && one.reading->holds_any())
@@ -239,17 +265,19 @@ void SessionConsumers::report_acks(ConsumerNumber number, BootTime now) {
 std::size_t SessionConsumers::close(std::uint64_t key, const std::function<void()>& cancelled,
                                     BootTime now) {
   std::size_t cancels = 0;
-  std::erase_if(consumers_, [&](const auto& item) {
-    const auto& [number, one] = item;
-    if (one.consumer.channel != key) return false;
+  for (auto at = by_channel_.lower_bound({key, ConsumerNumber()});
+       at != by_channel_.end() && at->first == key; at = by_channel_.erase(at)) {
+    const ConsumerNumber number = at->second;
+    const auto gone = consumers_.extract(number);
+    if (!gone) continue;
+    const Consuming& one = gone.mapped();
     if (one.is_active() && leader_may_know()) {
       ++cancels;
       cancel_at_leader(number, cancelled, now);
     }
     // Keep a consumer of a stream queue until the leader has all its acknowledgements.
     if (one.reporting || one.unreported) leaving_.insert_or_assign(number, one);
-    return true;
-  });
+  }
   for (auto& [number, one] : leaving_)
     one.closed |= one.consumer.channel == key;
   std::erase_if(leaving_, [](const auto& item) {
@@ -318,7 +346,7 @@ bool SessionConsumers::unpark(QueueId queue) {
 
 // The reply must not forget the consumer, which may have returned with its queue by then.
 void SessionConsumers::release(ConsumerNumber number, BootTime now) {
-  consumers_.erase(number);
+  remove(number);
   if (leader_may_know()) requests_.ask(CancelRequest{number}, nullptr, now);
 }
 
@@ -328,7 +356,7 @@ void SessionConsumers::on_gone(ConsumerNumber number) {
     has_ignored_leader_ = true;
     return;
   }
-  const auto gone = consumers_.extract(number);
+  const auto gone = remove(number);
   if (gone && gone.mapped().is_active())
     notifications_.items.push_back(
         {gone.mapped().consumer.channel, notification::Cancelled{number}});
@@ -401,6 +429,7 @@ void SessionConsumers::on_ended() {
   for (const auto& [number, one] : std::exchange(consumers_, {}))
     if (!one.cancelled)
       notifications_.items.push_back({one.consumer.channel, notification::Cancelled{number}});
+  by_channel_.clear();
   leaving_.clear();
 }
 

@@ -9,8 +9,10 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
+#include "broker/base/fifo.h"
 #include "broker/queue_group/session/holdings.h"
 #include "broker/queue_group/session/read_book.h"
 #include "broker/queue_group/session/session_commands.h"
@@ -60,7 +62,7 @@ class SessionConsumers {
   bool unpark(QueueId queue);
   // Removes a consumer here and at the leader, without telling its channel.
   void release(ConsumerNumber number, BootTime now);
-  void adopt(const queue::Consumer& consumer) { consumers_[consumer.number] = {consumer, true}; }
+  void adopt(const queue::Consumer& consumer) { add(consumer) = {consumer, true}; }
   void report_refused(Holdings::Refused refused);
 
   bool empty() const { return consumers_.empty() && leaving_.empty(); }
@@ -78,6 +80,10 @@ class SessionConsumers {
     bool is_active() const { return confirmed && !cancelled; }
   };
 
+  using ByNumber = std::map<ConsumerNumber, Consuming>;
+
+  Consuming& add(const queue::Consumer& consumer);
+  ByNumber::node_type remove(ConsumerNumber number);
   bool leader_may_know() const;
   void cancel_at_leader(ConsumerNumber number, std::function<void()> done, BootTime now);
   void forget(ConsumerNumber number);
@@ -93,8 +99,11 @@ class SessionConsumers {
   SessionRequests& requests_;
   Holdings& holdings_;
   Notifications& notifications_;
-  std::map<ConsumerNumber, Consuming> consumers_;
-  std::map<ConsumerNumber, Consuming> leaving_;  // cancelled, tracked consumers of stream queues
+  ByNumber consumers_;
+  std::set<std::pair<std::uint64_t, ConsumerNumber>> by_channel_;  // an index of consumers_
+  ByNumber leaving_;  // cancelled, tracked consumers of stream queues
+  Fifo<std::pair<ConsumerNumber, std::function<void()>>> waiting_cancels_;
+  std::size_t cancels_in_flight_ = 0;
   std::set<QueueId> parked_;
   bool has_ignored_leader_ = false;  // while a queue was parked
   bool is_paused_ = false;

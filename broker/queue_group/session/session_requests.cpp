@@ -52,18 +52,21 @@ void SessionRequests::ask(const StreamRequest& request, Replied replied, BootTim
     return refused_.push_back(std::move(replied));
   const auto order = follows_batches(request) ? ClientStream::RequestOrder::after_batches
                                               : ClientStream::RequestOrder::at_once;
-  asked_[stream_.request(encode_request(request), order)] = {
-      .deadline = now + time_limit_,
-      .key = key,
-      .claimed = is_superseded_by_claims(request),
-      .replied = std::move(replied),
-      .queue = queue_of_request(request),
-      .long_wait = waits_long(request) ? long_wait_ : nullptr};
+  const session::RequestId id = stream_.request(encode_request(request), order);
+  if (key != 0) by_key_.emplace(key, id);
+  asked_[id] = {.deadline = now + time_limit_,
+                .key = key,
+                .claimed = is_superseded_by_claims(request),
+                .replied = std::move(replied),
+                .queue = queue_of_request(request),
+                .long_wait = waits_long(request) ? long_wait_ : nullptr};
 }
 
 void SessionRequests::on_reply(const session::Reply& reply, BootTime now) {
-  if (const auto asked = asked_.extract(reply.id))
-    asked.mapped().replied(decode_reply(reply.payload), asked.mapped().given_up, now);
+  const auto asked = asked_.extract(reply.id);
+  if (!asked) return;
+  by_key_.erase({asked.mapped().key, reply.id});
+  asked.mapped().replied(decode_reply(reply.payload), asked.mapped().given_up, now);
 }
 
 bool SessionRequests::waits_for(QueueId queue) const {
@@ -72,8 +75,9 @@ bool SessionRequests::waits_for(QueueId queue) const {
 }
 
 void SessionRequests::give_up(std::uint64_t key) {
-  for (auto& [id, asked] : asked_)
-    asked.given_up |= key != 0 && asked.key == key;
+  for (auto at = by_key_.lower_bound({key, session::RequestId()});
+       at != by_key_.end() && at->first == key; ++at)
+    asked_.at(at->second).given_up = true;
 }
 
 // The claims carry the same information and are newer, so a request resent after them would undo
@@ -83,12 +87,14 @@ void SessionRequests::forget_claimed(BootTime now) {
     const auto& [id, asked] = item;
     if (!asked.claimed) return false;
     stream_.forget(id);
+    by_key_.erase({asked.key, id});
     asked.replied(std::unexpected(no_leader()), asked.given_up, now);
     return true;
   });
 }
 
 void SessionRequests::on_ended() {
+  by_key_.clear();
   for (auto& [id, asked] : std::exchange(asked_, {}))
     if (!asked.given_up) refused_.push_back(std::move(asked.replied));
 }
@@ -109,6 +115,7 @@ void SessionRequests::tick(BootTime now) {
     late->second.replied(std::unexpected(no_leader()), false, now);
     if (stream_.phase() == ClientStream::Phase::flowing) continue;
     stream_.forget(late->first);
+    by_key_.erase({late->second.key, late->first});
     asked_.erase(late);
   }
 }

@@ -6,6 +6,8 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
+#include <utility>
 #include <variant>
 
 #include "broker/queue_group/codec/stream_codec.h"
@@ -68,7 +70,8 @@ class SessionRequests {
   const Milliseconds time_limit_;
   const std::shared_ptr<const bool> long_wait_ = std::make_shared<bool>();  // counts its copies
   std::map<session::RequestId, Asked> asked_;
-  std::vector<Replied> refused_;  // failed at the next tick
+  std::set<std::pair<std::uint64_t, session::RequestId>> by_key_;  // those that have a key
+  std::vector<Replied> refused_;                                   // failed at the next tick
   bool host_is_gone_ = false;
 };
 

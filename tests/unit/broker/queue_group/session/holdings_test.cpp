@@ -23,5 +23,23 @@ TEST(Holdings, MessagesAreListedInOrderAfterABurstIsSettled) {
   EXPECT_TRUE(holdings.empty());
 }
 
+TEST(Holdings, AChannelsMessagesAreCurrentAfterManyOthersHaveClosed) {
+  const QueueId id(7);
+  Holdings holdings;
+  const auto add = [&](std::uint32_t number) {
+    queue::Held held{{EntryIndex(number), Slot(0)}, {Term(1), number}};
+    holdings.add(id, held, 3, ConsumerNumber(1));
+    return held;
+  };
+  const queue::Held settled = add(1);
+  std::vector<queue::Held> kept{add(2)};
+  for (std::uint64_t channel = 4; channel < 100; ++channel)
+    EXPECT_TRUE(holdings.of_channel(channel).empty());
+  EXPECT_TRUE(holdings.take(id, settled));
+  EXPECT_TRUE(holdings.of_channel(3).at(id) == kept);
+  kept.push_back(add(3));
+  EXPECT_TRUE(holdings.of_channel(3).at(id) == kept);
+}
+
 }  // namespace
 }  // namespace warren::queue_group
