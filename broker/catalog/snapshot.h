@@ -101,6 +101,7 @@ class Snapshot {
 
   std::size_t queue_count() const { return tables_.queues.size(); }
   std::size_t exchange_count() const { return tables_.exchanges.size(); }
+  bool has_binding(const BindingKey& key) const { return tables_.bindings.find(key) != nullptr; }
   std::size_t binding_count() const { return tables_.bindings.size(); }
 
  private:

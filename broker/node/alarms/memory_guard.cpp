@@ -69,6 +69,7 @@ Milliseconds MemoryGuard::check() {
   const runtime::MemoryPressure::Verdict verdict = pressure_.update(now, {used, watermark});
   const bool was_critical = budget_->is_critical();
   budget_->set_critical(verdict.is_critical);
+  budget_->set_refuses_clients(verdict.refuses_clients);
   for (const std::shared_ptr<Target>& target : targets_) {
     if (verdict.excess_bytes > 0) target->least_bytes = verdict.least_bytes;
     target->bytes = verdict.excess_bytes / targets_.size();
@@ -78,8 +79,8 @@ Milliseconds MemoryGuard::check() {
   }
   if (verdict.is_critical && !was_critical)
     runtime::log_warning(
-        "memory is critical: {} of {} MiB are used. The node refuses new connections and objects, "
-        "and may close its largest connections. Reduce the load, or give the node more memory",
+        "memory is critical: {} of {} MiB are used. The node refuses new definitions, and may "
+        "refuse or close connections. Reduce the load, or give the node more memory",
         used >> 20, pressure_.available_bytes() >> 20);
   else if (was_critical && !verdict.is_critical)
     runtime::log_info("memory is no longer critical: {} MiB are used", used >> 20);

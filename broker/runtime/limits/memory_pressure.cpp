@@ -28,19 +28,23 @@ MemoryPressure::Verdict MemoryPressure::update(BootTime now, Usage usage) {
   const std::uint64_t critical = critical_bytes(usage.watermark);
   const std::uint64_t margin = available_bytes_ - critical;
   const std::uint64_t relieved = critical - margin / 16, urgent = critical + margin / 5 * 2;
+  const std::uint64_t refusing = critical + margin / 4, admitting = refusing - margin / 16;
   const auto track = [now](std::optional<BootTime>& since, bool is_above) {
     since = is_above ? std::optional(since.value_or(now)) : std::nullopt;
   };
   track(critical_since_, usage.bytes > (critical_since_ ? relieved : critical));
+  track(refusing_since_, usage.bytes > (refusing_since_ ? admitting : refusing));
   track(urgent_since_, usage.bytes > urgent);
   if (!critical_since_) {
     const Milliseconds safe((critical - usage.bytes) / fastest_growth_per_ms);
     return {.next_check = std::max(safe, shortest_check_interval)};
   }
   Verdict verdict{.is_critical = true, .next_check = shortest_check_interval};
-  const BootTime overdue = now - *critical_since_ - tolerated_peak;
+  if (!refusing_since_) return verdict;
+  verdict.refuses_clients = true;
+  const BootTime overdue = now - *refusing_since_ - tolerated_peak;
   if (!urgent_since_ && overdue < BootTime(0)) return verdict;
-  verdict.excess_bytes = usage.bytes - relieved;
+  verdict.excess_bytes = usage.bytes - (urgent_since_ ? relieved : admitting);
   verdict.least_bytes = least_evicted_bytes(std::max<std::int64_t>(
       overdue / Milliseconds(250), (now - urgent_since_.value_or(now)) / Milliseconds(20)));
   return verdict;

@@ -15,7 +15,7 @@ class MemoryPressure {
     std::uint64_t bytes = 0, watermark = 0;
   };
   struct Verdict {
-    bool is_critical = false;
+    bool is_critical = false, refuses_clients = false;
     // Connections that hold at least `least_bytes` are closed until `excess_bytes` are freed.
     std::uint64_t excess_bytes = 0, least_bytes = 0;
     Milliseconds next_check{0};
@@ -31,7 +31,7 @@ class MemoryPressure {
 
  private:
   std::uint64_t available_bytes_;
-  std::optional<BootTime> critical_since_, urgent_since_;
+  std::optional<BootTime> critical_since_, refusing_since_, urgent_since_;
 };
 
 }  // namespace warren::runtime

@@ -4,9 +4,17 @@
 #include <string_view>
 #include <variant>
 
+#include "broker/catalog/binding_arguments.h"
+
 namespace warren::service {
 
 namespace {
+
+bool adds_objects(const catalog::Snapshot& catalog, const catalog::Bind& bind) {
+  const catalog::BindingArguments arguments(bind.arguments, bind.arguments_octets);
+  return !catalog.has_binding({bind.vhost, bind.source, bind.kind, bind.destination,
+                               bind.routing_key, arguments.identity()});
+}
 
 template <typename Command>
 bool adds_objects(const catalog::Snapshot& catalog, const Command& command) {
@@ -17,8 +25,7 @@ bool adds_objects(const catalog::Snapshot& catalog, const Command& command) {
   else if constexpr (std::same_as<Command, catalog::ChangeMqttSubscriptions>)
     return !command.added.empty();
   else
-    return std::same_as<Command, catalog::Bind> ||
-           std::same_as<Command, catalog::DeclareSuperStream> ||
+    return std::same_as<Command, catalog::DeclareSuperStream> ||
            std::same_as<Command, catalog::CreateTopic> ||
            std::same_as<Command, catalog::ExtendTopic>;
 }
@@ -51,7 +58,8 @@ Result<void> CatalogGrowth::check(const MemoryBudget& memory, const catalog::Sna
     return fail(ReplyCode::resource_error,
                 "the node has no memory for more queues, topics, exchanges or bindings: delete "
                 "some, or give the nodes more memory");
-  return memory.check_growth("queues, topics, exchanges or bindings");
+  if (!memory.is_critical()) return {};
+  return std::unexpected(no_memory_for("queues, topics, exchanges or bindings"));
 }
 
 }  // namespace warren::service

@@ -18,7 +18,7 @@ class CatalogGrowth {
   // Visits all definitions. `available_bytes` is the memory that the process may use.
   void measure(const catalog::Snapshot& catalog, std::uint64_t available_bytes);
   bool is_full() const { return is_full_.load(std::memory_order_relaxed); }
-  // Existing queues and exchanges may still be declared. Error: 506.
+  // Existing queues, exchanges and bindings may still be declared. Error: 506.
   Result<void> check(const MemoryBudget& memory, const catalog::Snapshot& catalog,
                      const catalog::Command& command) const;
 

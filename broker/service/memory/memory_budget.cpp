@@ -51,11 +51,15 @@ constexpr Limits limits_of(Pool pool) {
 
 }  // namespace
 
+Error no_memory_for(const char* objects) {
+  return {ReplyCode::resource_error,
+          fmt::format("the node is almost out of memory and accepts no new {}: try again later",
+                      objects)};
+}
+
 Result<void> MemoryBudget::check_growth(const char* objects) const {
-  if (!is_critical()) return {};
-  return fail(ReplyCode::resource_error,
-              fmt::format("the node is almost out of memory and accepts no new {}: try again later",
-                          objects));
+  if (!refuses_clients()) return {};
+  return std::unexpected(no_memory_for(objects));
 }
 
 bool MemoryBudget::is_full(Pool pool) const {

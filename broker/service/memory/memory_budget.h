@@ -15,6 +15,8 @@
 
 namespace warren::service {
 
+Error no_memory_for(const char* objects);
+
 enum class Pool : std::uint8_t {
   small_bodies,  // messages and frames of up to 128 KiB that are being received
   large_bodies,  // the current part of larger messages
@@ -49,9 +51,14 @@ class MemoryBudget {
     alarm_due_to_output_.store(due, std::memory_order_relaxed);
   }
   // True while the process is close to the size at which the system would kill it. The pools then
-  // stop growing, and so does everything that calls check_growth().
+  // stop growing, and so does the catalog.
   void set_critical(bool critical) { is_critical_.store(critical, std::memory_order_relaxed); }
   bool is_critical() const { return is_critical_.load(std::memory_order_relaxed); }
+  // True when it is closer still. Until then, consumers can connect and empty their queues.
+  void set_refuses_clients(bool refuses) {
+    refuses_clients_.store(refuses, std::memory_order_relaxed);
+  }
+  bool refuses_clients() const { return refuses_clients_.load(std::memory_order_relaxed); }
   // Precedes the creation of `objects` that no pool counts, such as "channels". Error: 506.
   Result<void> check_growth(const char* objects) const;
 
@@ -83,7 +90,7 @@ class MemoryBudget {
   friend class Charge;
 
   std::atomic<std::uint64_t> watermark_{384u << 20};
-  std::atomic<bool> alarm_due_to_output_{false}, is_critical_{false};
+  std::atomic<bool> alarm_due_to_output_{false}, is_critical_{false}, refuses_clients_{false};
   std::array<std::atomic<std::uint64_t>, pool_count> used_{};
 };
 

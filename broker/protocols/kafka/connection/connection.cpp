@@ -121,7 +121,7 @@ bool Connection::may_start() {
   // A wait for the frame's own reservation ends here, because the frame has arrived.
   input_.release();
   if (key == produce_key && client_.awaits_cluster()) return false;
-  if (client_.context().memory()->is_critical() && adds_replicated_state(key)) {
+  if (client_.context().memory()->refuses_clients() && adds_replicated_state(key)) {
     memory_timer_.start(critical_memory_poll, [this] { client_.work_budget().touch(); });
     return false;
   }
