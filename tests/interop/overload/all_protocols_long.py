@@ -87,6 +87,15 @@ def many_channels():
     return connect().socket, [channel_opens()]
 
 
+@functools.cache
+def consumes():
+    return b"".join(method(number, "basic.consume", queue="q") for number in range(2, 2000))
+
+
+def many_consumers():
+    return connect().socket, [channel_opens(), consumes()]
+
+
 def amqp10_reader():
     peer = amqp10_peer.Peer(("127.0.0.1", PORT))
     peer.open()
@@ -157,7 +166,8 @@ WRITERS = {open_transaction: 40, amqp_flood: 20, unread_return: 6, mqtt_flood: 1
 READERS = {amqp10_reader: 40, mqtt_reader: 150, stream_reader: 150, kafka_reader: 150}
 MIXES = {"buffers": {load: 2 * count for load, count in (WRITERS | READERS).items()},
          "channels": {many_channels: 200},
-         "everything": WRITERS | READERS | {many_channels: 100}}
+         "consumers": {many_consumers: 100},
+         "everything": WRITERS | READERS | {many_channels: 80, many_consumers: 20}}
 
 
 def send_until_memory_levels_off(node, clients):
@@ -218,6 +228,28 @@ def test_the_node_survives_and_recovers(node, mix):
         budget.read_body(consumer, STORED * len(BODY))
 
 
+@pytest.mark.parametrize("channels, consumers", [(1000, 1), (4, 500)])
+def test_consumers_that_leave_at_once_are_all_removed_soon(node, channels, consumers):
+    """The second case has more consumers than a node may have unanswered requests to a leader."""
+    requests = b"".join(
+        method(number, "channel.open") + method(number, "basic.consume", queue="q") * consumers
+        for number in range(2, 2 + channels))
+    with connect() as bystander:
+        def consumer_count():
+            bystander.send(method(1, "queue.declare", queue="q", passive=True))
+            return int.from_bytes(bystander.expect(50, 11)[-4:], "big")
+
+        with contextlib.ExitStack() as crowd:
+            for _ in range(40):
+                client = crowd.enter_context(connect())
+                client.send(requests)
+                for _ in range(channels * (1 + consumers)):
+                    client.next_frame()
+            assert consumer_count() == 40 * channels * consumers
+        bystander.socket.settimeout(30)
+        wait_until(lambda: consumer_count() == 0, 30, what="the removal of all consumers")
+
+
 def test_definitions_are_refused_before_their_snapshot_is_too_large(node):
     def bind(queue, count):
         with connect() as client:
@@ -237,6 +269,7 @@ def test_definitions_are_refused_before_their_snapshot_is_too_large(node):
         declare(owner, "bound", durable=True)
         with pytest.raises(AssertionError, match=r"506.*no memory for more queues"):
             bind("bound", 4000)
+        bind("bound", 1)  # it exists already
         budget.fill("q", 3, len(BODY))
         owner.send(method(1, "queue.delete", queue="bound"))
         owner.expect(50, 41)
