@@ -34,7 +34,7 @@ bool adds_objects(const catalog::Snapshot& catalog, const Command& command) {
 
 // A snapshot is copied several times on its way to the disk. It has the arguments in two forms.
 void CatalogGrowth::measure(const catalog::Snapshot& catalog, std::uint64_t available_bytes) {
-  constexpr std::uint64_t fixed_bytes = 32, memory_per_catalog_byte = 16;
+  constexpr std::uint64_t fixed_bytes = 32, memory_per_catalog_byte = 12;
   std::uint64_t bytes = 0;
   const auto add = [&bytes](const auto& one, std::uint64_t name_bytes, std::string_view arguments) {
     bytes += fixed_bytes + name_bytes + one.vhost.size() + 2 * arguments.size();
