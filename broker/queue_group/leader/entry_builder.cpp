@@ -5,7 +5,9 @@
 #include <set>
 #include <type_traits>
 #include <utility>
+#include <variant>
 
+#include "broker/catalog/topics/write_locks.h"
 #include "broker/queue_group/codec/compression.h"
 
 namespace warren::queue_group {
@@ -54,6 +56,20 @@ bool may_take(const DecodedBatch& batch, GroupId group, const Reconciler& reconc
   return is_local(group) && std::ranges::all_of(batch.commands, [&](const auto& command) {
            return std::visit(names_known_queues, command);
          });
+}
+
+// A restore sends a DropUpload after it has locked streams against writes. Its entry raises
+// QueueTable::forgotten(), so that a later leader takes no batch until its catalog has the locks.
+void require_write_locks(const DecodedBatch& batch, const LedGroup& group,
+                         const catalog::Snapshot& catalog, QueueEntry& entry) {
+  if (catalog.topics().epochs.locks.empty() ||
+      batch.catalog_index <= group.machine().queues().forgotten())
+    return;
+  const auto is_drop = [](const queue::ClientCommand& command) {
+    return std::holds_alternative<queue::DropUpload>(command);
+  };
+  if (std::ranges::any_of(batch.commands, is_drop) && catalog::has_write_lock_in(catalog, group.id))
+    entry.forget_removed = std::max(entry.forget_removed, batch.catalog_index);
 }
 
 }  // namespace
@@ -158,6 +174,7 @@ void EntryBuilder::take(Incoming incoming, BootTime now) {
   if (incoming.decoded && incoming.decoded->has_part_commands) refuse_part_commands(incoming);
   if (incoming.decoded) {
     batch.verdicts = resolver_.resolve(incoming.session, *incoming.decoded, next_.entry);
+    require_write_locks(*incoming.decoded, group_, reconciler_.snapshot(), next_.entry);
     batch.blob = std::move(incoming.batch.payload);
     batch.compressed = std::move(incoming.compressed);
     for (const queue::ClientCommand& command : incoming.decoded->commands) {

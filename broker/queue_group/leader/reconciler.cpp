@@ -214,7 +214,8 @@ void Reconciler::add_facts(QueueEntry& entry) {
   if (may_store_arrivals() && (group_.machine().queue_count() > 0 || !entry.creates.empty()))
     entry.stores_arrivals = storing_arrivals_ = true;
   if (entry.empty() || floor_ <= std::exchange(last_forget_floor_, floor_)) return;
-  if (group_.machine().queues().remembers_removed(floor_)) entry.forget_removed = floor_;
+  if (group_.machine().queues().remembers_removed(floor_))
+    entry.forget_removed = std::max(entry.forget_removed, floor_);
 }
 
 }  // namespace warren::queue_group

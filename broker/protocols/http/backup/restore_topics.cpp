@@ -131,7 +131,8 @@ awaitable<std::optional<Response>> refuse_until_committed(Context& context, Grou
   co_return std::nullopt;
 }
 
-// A command without effect follows the locks in each group, so that all earlier writes are applied.
+// A DropUpload follows the locks in each group, so that all earlier writes are applied, and later
+// leaders need a catalog that has the locks.
 awaitable<Response> stop_writes_to_topic(Context& context, Request request) {
   if (auto refused = refuse_backup(context)) co_return *std::move(refused);
   const auto now = context.catalog();
@@ -140,16 +141,18 @@ awaitable<Response> stop_writes_to_topic(Context& context, Request request) {
   const std::string journal =
       now->topics().epochs.locks.find({topic->vhost(), topic->name()})->journal;
   catalog::LockForRestore command;
-  std::set<GroupId> groups;
   std::set<QueueId> streams;
   for (const catalog::QueueInfo* stream : topic->streams()) {
     command.locks.push_back(catalog::write_lock(stream->id, journal));
-    groups.insert(stream->group);
     streams.insert(stream->id);
   }
   const Response locked = co_await answer_change(context, request, std::move(command));
   if (locked.status >= 300) co_return locked;
   if (auto refused = refuse_backup(context)) co_return *std::move(refused);
+  const auto with_locks = context.catalog();  // a stream may have moved meanwhile
+  std::set<GroupId> groups;
+  for (const QueueId id : streams)
+    if (const catalog::QueueInfo* stream = with_locks->queue(id)) groups.insert(stream->group);
   GroupWriter writer(context.service());
   for (const GroupId group : groups)
     writer.add(group, queue::DropUpload{{}, writer.new_upload()});

@@ -1,8 +1,11 @@
 // Policies that change while queues are in use.
 #include "broker/queue_group/leader/policy_watch.h"
 
+#include <utility>
+
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/topics/topic_directory.h"
+#include "broker/catalog/topics/write_locks.h"
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
 namespace warren::queue_group {
@@ -147,6 +150,49 @@ TEST_F(PolicyWatchTest, ARestoredMessageIsRefusedIfAChangedRetentionWouldDropItA
   EXPECT_EQ(end_after_restore("4999"), 1u);
   EXPECT_EQ(end_after_restore("5000"), 1u) << "the shorter retention still applied";
   EXPECT_EQ(end_after_restore("5000"), 2u);
+}
+
+TEST_F(PolicyWatchTest, ANewLeaderConfirmsNoWriteWhileItsCatalogLacksTheLockOfARestore) {
+  fixture.run(catalog::RaiseLevel{catalog::leader_epochs_level});
+  q = fixture.declare("s", false, {{"x-queue-type", "longstr", "stream"}});
+  fixture.run(catalog::PutParameter{"", catalog::internal_component, "journal", "1"});
+  const auto unlocked = fixture.snapshot();
+  leader.set_catalog(unlocked, {});
+  publish("copied");
+  settle();
+  fixture.run(catalog::LockForRestore{.locks = {catalog::write_lock(q, "journal")}});
+  // The restore uses another node. The publisher's node does not learn of the lock.
+  const auto node = fixture.run(catalog::RegisterNode{"node2", NodeId(2), DiskId(2), ""});
+  leader.set_catalog(fixture.snapshot(), {});
+  Told told;
+  Program restore({NodeId(2), node.incarnation}, SessionConfig(), told);
+  restore.set_catalog_index(fixture.index());
+  restore.connect(now);
+  restore.submit({queue::ClientCommand(queue::DropUpload{{1, 1}, queue::UploadId(1)})}, now);
+  for (int i = 0; i < 20; ++i) {
+    restore.turn(now);
+    for (auto& message : std::exchange(told.to_host, {}))
+      leader.host->on_message(std::move(message), now);
+    leader.turn(now);
+    for (auto& message : std::exchange(leader.to_client, {}))
+      restore.on_message(std::move(message), now);
+  }
+  ASSERT_EQ(told.outcomes.size(), 1u);
+  outcomes.clear();
+
+  leader.set_catalog(unlocked, {});
+  leader.lead(Term(2), now);
+  leader.to_client.clear();
+  client.disconnect(NodeId());
+  client.connect(now);
+  publish("late");
+  settle();
+  EXPECT_TRUE(outcomes.empty());
+  leader.set_catalog(fixture.snapshot(), {});
+  settle();
+  ASSERT_EQ(outcomes.size(), 1u);
+  EXPECT_EQ(outcomes[0].outcome.code, queue::OutcomeCode::rejected);
+  EXPECT_EQ(leader.state.machine().find(q)->messages.next({}).value, 1u);
 }
 
 TEST_F(PolicyWatchTest, TheLastOfQuickChangesHolds) {
