@@ -20,6 +20,7 @@
 #include "broker/catalog/queue_placer.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/catalog/tables.h"
+#include "broker/catalog/topics/forwarding_index.h"
 
 namespace warren::catalog {
 
@@ -173,6 +174,7 @@ class Catalog {
   BindingIndex binding_index_;
   std::map<std::pair<NodeId, Incarnation>, std::set<QueueId>> local_queues_;
   std::map<std::string, std::uint64_t, std::less<>> queues_in_;  // vhosts; hidden ones do not count
+  ForwardingIndex forwarding_;
   QueuePlacer placer_;
   std::uint64_t hash_weight_ = 0;  // of all consistent-hash exchanges
 };

@@ -56,6 +56,7 @@ void fields(auto& a, Is<TopicDefinition> auto& v) {
 }
 void fields(auto& a, Is<CreateTopic> auto& v) {
   a(v.vhost, v.name, v.partitions, v.definition, v.leaders);
+  a.added_later(v.checked_sources);
 }
 void fields(auto& a, Is<ExtendTopic> auto& v) {
   a(v.vhost, v.name, v.id, v.from, v.to, v.leaders);

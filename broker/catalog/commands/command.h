@@ -39,6 +39,9 @@ struct DeclareExchange {
   bool durable = false, auto_delete = false, internal = false;
   Arguments arguments;
   std::string arguments_octets;
+  // The permissions were checked while the alternate exchange was not a guarded topic. If it is one
+  // by now, nothing is created. Needs `guarded_topics_level`.
+  bool expects_no_topic = false;
 };
 // Of type x-recent-history, and of no other. The queue that keeps its history is made by the same
 // entry, whose index is its id.
@@ -78,6 +81,7 @@ struct DeclareQueue {
   std::optional<GroupId> preferred_group;     // led by `node`, with room; if any
   std::optional<PlacementRequest> placement;  // overrides `preferred_group`
   PlacementHints hints;                       // input of locate_queue(); not encoded
+  bool expects_no_topic = false;              // as in DeclareExchange, for dead letters
 };
 // Creates the hidden queue for a vhost's retained MQTT messages, unless it exists. DeleteQueue
 // deletes it. Needs `retained_level`.

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <utility>
+#include <variant>
 
 #include "broker/catalog/fields.h"
 
@@ -14,6 +15,8 @@ constexpr std::uint8_t version = 1;
 constexpr std::uint8_t authored_version = 2;
 // Of a Bind with a hash id, which precedes its fields.
 constexpr std::uint8_t hash_id_version = 3;
+// Of a declaration with `expects_no_topic`.
+constexpr std::uint8_t no_topic_version = 4;
 
 using Reader = void (*)(ReadArchive&, Command&);
 
@@ -37,6 +40,27 @@ bool is_known(ReplyCode code) {
          std::string_view(name_of(code)) != name_of(ReplyCode::internal_error);
 }
 
+bool has_no_topic_flag(const Command& command) {
+  return std::visit(
+      [](const auto& one) {
+        if constexpr (requires { one.expects_no_topic; })
+          return one.expects_no_topic;
+        else
+          return false;
+      },
+      command);
+}
+
+// Returns false if the command is not a declaration.
+bool set_no_topic_flag(Command& command) {
+  std::visit(
+      [](auto& one) {
+        if constexpr (requires { one.expects_no_topic; }) one.expects_no_topic = true;
+      },
+      command);
+  return has_no_topic_flag(command);
+}
+
 }  // namespace
 
 std::string encode_command(const Command& command) {
@@ -45,7 +69,10 @@ std::string encode_command(const Command& command) {
   const auto* bind = std::get_if<Bind>(&command);
   const bool has_hash_id = bind != nullptr && bind->hash_id != 0;
   ByteWriter out;
-  out.u8(has_author ? authored_version : has_hash_id ? hash_id_version : version);
+  if (has_no_topic_flag(command))
+    out.u8(no_topic_version);
+  else
+    out.u8(has_author ? authored_version : has_hash_id ? hash_id_version : version);
   out.u8(static_cast<std::uint8_t>(command.index()));
   WriteArchive archive(out);
   if (has_author) archive(*change->author);
@@ -58,7 +85,7 @@ Result<Command> decode_command(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t found_version = in.u8();
   const std::uint8_t kind = in.u8();
-  if (!in.ok() || found_version < version || found_version > hash_id_version ||
+  if (!in.ok() || found_version < version || found_version > no_topic_version ||
       kind >= readers.size())
     return malformed("command");
   ReadArchive archive(in);
@@ -76,6 +103,7 @@ Result<Command> decode_command(std::string_view octets) {
     bind->hash_id = hash_id;
   else if (found_version == hash_id_version)
     return malformed("command");
+  if (found_version == no_topic_version && !set_no_topic_flag(command)) return malformed("command");
   if (!archive.ok() || !in.at_end()) return malformed("command");
   return command;
 }

@@ -6,6 +6,7 @@
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/system_exchanges.h"
+#include "broker/catalog/topics/guarded_topics.h"
 
 namespace warren::catalog {
 
@@ -100,6 +101,10 @@ Result<void> Catalog::declare(const DeclareExchange& command, QueueId history, A
   const auto type = routing_type(command.type, command.arguments);
   if (!type) return std::unexpected(type.error());
   if (auto on = hash_on(*type, command.arguments); !on) return std::unexpected(on.error());
+  if (const Argument* target = find_argument(command.arguments, "alternate-exchange");
+      command.expects_no_topic && target != nullptr &&
+      guarded_topic(Snapshot(tables_), command.vhost, target->value))
+    return std::unexpected(unchecked_route_error());
   ExchangeInfo info;
   info.vhost = command.vhost;
   info.name = command.name;
@@ -119,6 +124,7 @@ void Catalog::put_exchange(ExchangeInfo info) {
   const auto type = routing_type(info.type, info.arguments);
   CHECK(type.has_value(), "exchange type {}", info.type);
   follow_policy(info);
+  forwarding_.add(info);
   routing::BindingTable bindings = empty_bindings(*type, info.arguments);
   tables_.exchanges.put(
       ExchangeRecord{std::make_shared<const ExchangeInfo>(std::move(info)), std::move(bindings)});

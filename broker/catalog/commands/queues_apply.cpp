@@ -6,6 +6,7 @@
 #include "broker/catalog/names.h"
 #include "broker/catalog/placement.h"
 #include "broker/catalog/policy/order_argument.h"
+#include "broker/catalog/topics/guarded_topics.h"
 
 namespace warren::catalog {
 
@@ -46,6 +47,10 @@ Result<void> Catalog::run(const DeclareQueue& command, Applied& applied) {
   // Below its level, a replica of an earlier release would create the queue.
   if (tables_.level >= order_keys_level)
     if (auto valid = check_order_key(command, tables_.level); !valid) return valid;
+  if (const Argument* target = find_argument(command.arguments, "x-dead-letter-exchange");
+      command.expects_no_topic && target != nullptr &&
+      guarded_topic(Snapshot(tables_), command.vhost, target->value))
+    return std::unexpected(unchecked_route_error());
   if (auto room = check_queue_limit(command); !room) return room;
   Result<GroupId> group = group_for(command);
   if (!group) return std::unexpected(group.error());

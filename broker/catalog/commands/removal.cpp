@@ -24,6 +24,7 @@ void Catalog::add_queue(std::shared_ptr<const QueueInfo> queue) {
   if (queue->hidden()) return;
   if (!is_local(queue->group)) placer_.add(*queue);
   ++queues_in_[queue->vhost];
+  forwarding_.add(*queue);
   if (is_stream(queue->arguments)) {
     tables_.topics.streams.put(StreamPlace{queue->id});
     EpochEditor(tables_).on_stream_added(*queue);
@@ -48,6 +49,7 @@ void Catalog::remove_queue(const QueueInfo& queue, Effects& effects) {
     count_queue(kept->group, -1);
     placer_.remove(*kept);
   }
+  forwarding_.remove(*kept);
   const auto counted = queues_in_.find(kept->vhost);
   if (--counted->second == 0) queues_in_.erase(counted);
   tables_.mqtt_queue_pairs.remove(*kept, tables_);
@@ -83,6 +85,7 @@ void Catalog::remove_exchanges(Doomed doomed, Effects& effects) {
     if (record == nullptr) continue;
     if (const QueueId history = record->info->history) remove_hidden_queue(history, effects);
     hash_weight_ -= record->bindings.weight();
+    forwarding_.remove(*record->info);
     tables_.exchanges.erase({vhost, name});
     TopicEditor(tables_, effects.arguments_changed).on_exchange_removed(vhost, name);
     while (const BindingInfo* binding = binding_index_.first_from(vhost, name))

@@ -17,6 +17,12 @@ std::optional<Topic> guarded_topic(const Snapshot& catalog, std::string_view vho
   return Topic(catalog, *record);
 }
 
+Error unchecked_route_error() {
+  return {ReplyCode::precondition_failed,
+          "the topic was named as an alternate or dead-letter exchange while it was being created: "
+          "try again"};
+}
+
 std::optional<std::string_view> name_before_number(std::string_view name) {
   const std::size_t last = name.find_last_not_of("0123456789");
   if (last == std::string_view::npos || last + 1 == name.size() || name[last] != '-')

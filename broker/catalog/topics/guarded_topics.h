@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/base/error.h"
 #include "broker/catalog/levels.h"
 #include "broker/catalog/topics/topic_directory.h"
 
@@ -18,6 +19,10 @@ inline constexpr std::string_view guarded_topic_argument = "x-kafka-topic";
 
 std::optional<Topic> guarded_topic(const Snapshot& catalog, std::string_view vhost,
                                    std::string_view exchange);
+
+// The outcome of the later one of two commands that were checked without knowledge of each other:
+// a topic's creation, and a declaration that routes into it. Its sender must check again.
+Error unchecked_route_error();
 
 // For a name like that of a partition, such as `orders-2024`, the part before the number.
 std::optional<std::string_view> name_before_number(std::string_view name);

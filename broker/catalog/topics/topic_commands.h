@@ -37,12 +37,15 @@ struct TopicDefinition {
 // Creates a direct exchange, the streams NAME-0, NAME-1, ... and their bindings, or nothing. If the
 // topic exists, the outcome is not `created`. The entry takes one catalog index for each partition.
 // Errors: 403, an invalid name; 404, no vhost; 405, an exchange or a queue has one of the names;
-// 406, an invalid number of partitions, or the vhost's queue limit.
+// 406, an invalid number of partitions, the vhost's queue limit, or unchecked_route_error().
 struct CreateTopic {
   std::string vhost, name;
   std::uint32_t partitions = 1;
   TopicDefinition definition;
   std::vector<NodeId> leaders;  // empty, or the preferred leader of each partition
+  // If set, only exchanges and queues with these names may have the topic as their alternate or
+  // dead-letter exchange. Needs `guarded_topics_level`.
+  std::optional<std::vector<std::string>> checked_sources;
 };
 
 // Adds partitions. If the topic no longer has `from` of them, the outcome is not `created`.

@@ -16,6 +16,9 @@ Result<void> Catalog::run(const CreateTopic& command, Applied& applied) {
   const Snapshot before(tables_);
   if (find_topic(before, command.vhost, command.name)) return {};
   if (auto room = check_room(before, command, queue_count_in(command.vhost)); !room) return room;
+  if (command.checked_sources &&
+      !forwarding_.has_only(command.vhost, command.name, *command.checked_sources))
+    return std::unexpected(unchecked_route_error());
   Arguments arguments;
   if (tables_.level >= guarded_topics_level)
     arguments.push_back({std::string(guarded_topic_argument), "bool", "true"});

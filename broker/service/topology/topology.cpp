@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <optional>
+#include <string_view>
 #include <utility>
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/failed_groups.h"
@@ -96,6 +98,16 @@ Result<void> check_weight(const catalog::Snapshot& catalog, const catalog::Bind&
   return {};
 }
 
+bool may_become_topic(const catalog::Snapshot& catalog, std::string_view vhost,
+                      std::optional<std::string_view> exchange) {
+  return exchange && catalog.allows(catalog::guarded_topics_level) &&
+         !catalog::guarded_topic(catalog, vhost, *exchange);
+}
+
+bool was_overtaken_by_topic(const catalog::Outcome& outcome) {
+  return outcome.error && *outcome.error == catalog::unchecked_route_error();
+}
+
 void define_for(const Client& client, catalog::Command command, Done<catalog::Outcome> done) {
   auto logged = audited(client.context(), client.actor(), command, std::move(done));
   client.context().definitions().define(std::move(command), std::move(logged));
@@ -186,8 +198,9 @@ Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::stri
   command.owner = queue.exclusive ? client_.key() : 0;
   command.hints = queue.placement;
   command.hints.balanced |= client_.context().settings().balances_queues;
-  const Result<void> may_make =
-      may_pass_on(Resource::queue, name, queue.arguments.as_string("x-dead-letter-exchange"));
+  const auto target = queue.arguments.as_string("x-dead-letter-exchange");
+  command.expects_no_topic = may_become_topic(catalog(), vhost(), target);
+  const Result<void> may_make = may_pass_on(Resource::queue, name, target);
   if (catalog().queue(vhost(), name) == nullptr) {
     // The catalog refuses them too, but need not be asked.
     if (auto good = catalog::check_queue_arguments(command.arguments, name, vhost()); !good)
@@ -199,12 +212,15 @@ Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::stri
   }
   const auto answered = std::make_shared<bool>(false);
   auto declared = [this, name, answered, then, is_redeclare = !may_make,
-                   wants_counts = queue.wants_counts](const catalog::Outcome& outcome) {
+                   queue](const catalog::Outcome& outcome) {
     *answered = true;
+    if (was_overtaken_by_topic(outcome))
+      return sequencer_.when_authorized(
+          "queue.declare", [this, queue, name, then] { return make_queue(queue, name, then); });
     // Definitions counts only the declares that it sends to the catalog.
     if (is_redeclare && !outcome.error)
       client_.context().traffic().count(metrics::Churn::queue_declared);
-    return on_declared(outcome, name, wants_counts, then);
+    return on_declared(outcome, name, queue.wants_counts, then);
   };
   auto done = audited(client_.context(), client_.actor(), command,
                       sequencer_.answer<catalog::Outcome>("queue.declare", std::move(declared)));
@@ -360,14 +376,15 @@ Result<void> Topology::make_exchange(const ExchangeDeclaration& exchange, const 
   catalog::Arguments arguments = to_arguments(exchange.arguments);
   if (auto good = catalog::check_exchange_arguments(arguments, name, vhost()); !good) return good;
   if (auto same = check_same_type(current, exchange.type); !same) return same;
-  const Result<void> may_make =
-      may_pass_on(Resource::exchange, name, exchange.arguments.as_string("alternate-exchange"));
+  const auto target = exchange.arguments.as_string("alternate-exchange");
+  const Result<void> may_make = may_pass_on(Resource::exchange, name, target);
   if (current == nullptr) {
     if (auto type = catalog::routing_type(exchange.type, arguments); !type)
       return std::unexpected(type.error());
     if (!may_make) return may_make;
   }
-  auto declared = [then](const catalog::Outcome& outcome) -> Result<void> {
+  auto declared = [this, exchange, then](const catalog::Outcome& outcome) -> Result<void> {
+    if (was_overtaken_by_topic(outcome)) return declare_exchange(exchange, then);
     if (outcome.error) return std::unexpected(*outcome.error);
     then();
     return {};
@@ -379,7 +396,8 @@ Result<void> Topology::make_exchange(const ExchangeDeclaration& exchange, const 
                                    exchange.auto_delete,
                                    exchange.internal,
                                    std::move(arguments),
-                                   arguments_octets(exchange.arguments)};
+                                   arguments_octets(exchange.arguments),
+                                   may_become_topic(catalog(), vhost(), target)};
   auto done = sequencer_.answer<catalog::Outcome>("exchange.declare", std::move(declared));
   if (may_make)
     define_for(client_, declaration_of(std::move(declare), definitions().self()), std::move(done));

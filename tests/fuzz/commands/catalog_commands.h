@@ -43,6 +43,9 @@ class CatalogCommands {
 
   void operator()(auto&... values) { (fill(values), ...); }
   void added_later(auto& value) { fill(value); }
+  void added_later(std::optional<std::vector<std::string>>& checked_sources) {
+    if (!fuzz::Choices::is_compared_with_release()) fill(checked_sources);
+  }
   void added_later(std::optional<Stamp>& time_of_recovery) {
     if (!fuzz::Choices::is_compared_with_release()) fill(time_of_recovery);
   }
@@ -56,6 +59,8 @@ class CatalogCommands {
   Command make() {
     Kind command;
     fill(command);
+    if constexpr (requires { command.expects_no_topic; })
+      command.expects_no_topic = !fuzz::Choices::is_compared_with_release() && draw_.one_in(2);
     return command;
   }
 

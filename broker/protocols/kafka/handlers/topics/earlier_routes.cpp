@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <utility>
 
@@ -14,6 +15,9 @@
 namespace warren::kafka {
 
 namespace {
+
+// Limits the size of the command.
+constexpr std::size_t max_checked_sources = 1000;
 
 bool allows_only_name(const Pattern& write, const catalog::CreateTopic& topic) {
   if (write.finds_all() || !write.found_in(topic.name)) return false;
@@ -30,9 +34,12 @@ bool has_external_users(const config::AuthSettings& settings) {
          config::uses_backend(settings, oauth2);
 }
 
-Result<void> EarlierRoutes::check(const catalog::CreateTopic& topic) {
+Result<void> EarlierRoutes::check(catalog::CreateTopic& topic) {
   if (!catalog_.allows(catalog::guarded_topics_level)) return {};
-  if (routes_ && !routes_->contains(topic.name)) return {};
+  if (routes_ && !routes_->contains(topic.name)) {
+    topic.checked_sources.emplace();
+    return {};
+  }
   std::vector<Pattern> outsiders;  // their configure patterns
   catalog_.for_each_permission([&](const catalog::PermissionInfo& user) {
     if (user.vhost == vhost_ && !user.configure.empty() && !user.write.empty() &&
@@ -41,19 +48,24 @@ Result<void> EarlierRoutes::check(const catalog::CreateTopic& topic) {
   });
   // External permissions cannot be listed. Those for another topic match only such a name.
   const bool is_unverifiable = has_external_users_ && catalog::name_before_number(topic.name);
+  const bool is_safe = outsiders.empty() && !is_unverifiable;
   // Reading all queues is too slow for each single topic, and reading all permissions for many.
-  if (!std::exchange(has_checked_, true) && outsiders.empty() && !is_unverifiable) return {};
+  if (!std::exchange(has_checked_, true) && is_safe) return {};
   if (!routes_) routes_ = find_all();
-  for (const Source& source : (*routes_)[topic.name])
-    if (is_unverifiable || std::ranges::any_of(outsiders, [&](const Pattern& configure) {
-          return configure.found_in(source.name);
-        }))
+  if (is_safe) return {};
+  std::vector<std::string>& checked = topic.checked_sources.emplace();
+  for (const Source& source : (*routes_)[topic.name]) {
+    if (is_unverifiable || checked.size() == max_checked_sources ||
+        std::ranges::any_of(
+            outsiders, [&](const Pattern& configure) { return configure.found_in(source.name); }))
       return fail(
           ReplyCode::precondition_failed,
           fmt::format("{0} '{1}' would route into topic '{2}', and may belong to a user who "
                       "may not write to its partitions: delete the {0}, and declare it "
                       "again after the topic",
                       source.kind, source.name, topic.name));
+    checked.emplace_back(source.name);
+  }
   return {};
 }
 

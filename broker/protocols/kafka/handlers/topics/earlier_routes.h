@@ -25,7 +25,8 @@ class EarlierRoutes {
       : catalog_(catalog), vhost_(vhost), has_external_users_(has_external_users) {}
 
   // Error: 406 if the topic would get messages from a user who may not write to it.
-  Result<void> check(const catalog::CreateTopic& topic);
+  // Sets `checked_sources`, so that the catalog notices a route that is declared meanwhile.
+  Result<void> check(catalog::CreateTopic& topic);
 
  private:
   struct Source {

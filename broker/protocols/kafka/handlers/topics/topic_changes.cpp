@@ -6,6 +6,7 @@
 #include <optional>
 #include <variant>
 
+#include "broker/catalog/topics/guarded_topics.h"
 #include "broker/protocols/kafka/request_timeout.h"
 #include "broker/service/audit/audit_log.h"
 
@@ -15,6 +16,9 @@ namespace {
 
 std::optional<TopicError> failure_of(const catalog::Command& command,
                                      const catalog::Outcome& outcome) {
+  // Clients repeat the request after this error.
+  if (outcome.error && *outcome.error == catalog::unchecked_route_error())
+    return TopicError{ErrorCode::not_controller, outcome.error->text};
   if (outcome.error) return topic_error_of(*outcome.error);
   if (outcome.created) return std::nullopt;
   if (const auto* create = std::get_if<catalog::CreateTopic>(&command))

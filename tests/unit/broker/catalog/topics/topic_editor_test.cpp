@@ -5,6 +5,7 @@
 #include <map>
 #include <random>
 
+#include "broker/catalog/commands/command_codec.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/catalog/super_streams/super_streams.h"
@@ -203,6 +204,52 @@ TEST_F(Topics, OnlyATopicThatIsCreatedAtLevel5IsGuarded) {
   ok(CreateTopic{"/", "new"});
   EXPECT_FALSE(guarded_topic(now(), "/", "old"));
   EXPECT_TRUE(guarded_topic(now(), "/", "new"));
+}
+
+TEST_F(Topics, ADeclarationIsRefusedIfItsTargetHasBecomeATopic) {
+  ok(RaiseLevel{guarded_topics_level});
+  const Error error = unchecked_route_error();
+  const auto check = [&](auto declare, const std::string& argument) {
+    const std::string target = "to-" + declare.name;
+    declare.arguments = {text(argument, target)};
+    declare.expects_no_topic = true;
+    ok(declare);
+    ok(CreateTopic{"/", target});
+    EXPECT_FALSE(ok(declare).created);
+    declare.name += "-late";
+    refused(decode_command(encode_command(declare)).value(), error.code, error.text);
+    declare.expects_no_topic = false;
+    EXPECT_TRUE(ok(decode_command(encode_command(declare)).value()).created);
+  };
+  check(queue("q"), "x-dead-letter-exchange");
+  check(exchange("e", "direct"), "alternate-exchange");
+  check(history("h"), "alternate-exchange");
+  check(local_random("r"), "alternate-exchange");
+}
+
+TEST_F(Topics, ACreationIsRefusedIfARouteWasDeclaredAfterItsCheck) {
+  ok(RaiseLevel{guarded_topics_level});
+  const Error error = unchecked_route_error();
+  const auto create = [](std::vector<std::string> checked) {
+    const CreateTopic command{.vhost = "/", .name = "t", .checked_sources = std::move(checked)};
+    return decode_command(encode_command(command)).value();
+  };
+  DeclareQueue dead_letters = queue("q");
+  dead_letters.arguments = {text("x-dead-letter-exchange", "t")};
+  const QueueId id = ok(dead_letters).queue;
+  refused(create({}), error.code, error.text);
+  DeclareExchange alternate = exchange("e", "direct");
+  alternate.arguments = {text("alternate-exchange", "t")};
+  ok(alternate);
+  catalog_ = Catalog::restore(catalog_.snapshot_octets()).value();
+  refused(create({"q"}), error.code, error.text);
+  refused(create({"e"}), error.code, error.text);
+  alternate.name = "q";
+  ok(alternate);
+  ok(DeleteQueue{id});
+  refused(create({"e"}), error.code, error.text);
+  ok(DeleteExchange{"/", "q"});
+  EXPECT_TRUE(ok(create({"e"})).created);
 }
 
 TEST_F(Topics, ASettingWinsOverAPolicyWhichWinsOverTheDefault) {
