@@ -176,7 +176,6 @@ class Catalog {
   std::map<std::string, std::uint64_t, std::less<>> queues_in_;  // vhosts; hidden ones do not count
   ForwardingIndex forwarding_;
   QueuePlacer placer_;
-  std::uint64_t hash_weight_ = 0;  // of all consistent-hash exchanges
 };
 
 }  // namespace warren::catalog

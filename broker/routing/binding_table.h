@@ -63,9 +63,6 @@ class BindingTable {
   void match(const Message& message, Matched& matched) const;
   // As HashedTable::choose_hash_id. Returns 0 for an exchange, or if this table does not hash.
   std::uint64_t choose_hash_id(const Target& target, std::uint64_t wanted) const;
-  // Null if this table does not hash.
-  const HashedTable* hashed() const { return std::get_if<HashedTable>(&table_); }
-  std::uint64_t weight() const { return hashed() != nullptr ? hashed()->weight() : 0; }
   // Of what it matches one queue alone gets the message, one near to its publisher.
   bool chooses_near() const { return std::holds_alternative<NearTargets>(table_); }
 

@@ -52,11 +52,6 @@ class HashedTable {
   // The hash id for a new binding: that of the queue's other bindings, or else `wanted` unless
   // another queue has it. 0 stands for the queue's own id, in both.
   std::uint64_t choose_hash_id(QueueId queue, std::uint64_t wanted) const;
-  // The sum of all weights, or 0 if the choice uses none.
-  std::uint64_t weight() const { return choice_ == Choice::consistent ? total_weight_ : 0; }
-  std::uint64_t added_weight(std::string_view routing_key) const {
-    return choice_ == Choice::consistent ? weight_of(routing_key) : 0;
-  }
 
  private:
   struct Weight {

@@ -84,7 +84,6 @@ void Catalog::remove_exchanges(Doomed doomed, Effects& effects) {
     const ExchangeRecord* record = tables_.exchanges.find({vhost, name});
     if (record == nullptr) continue;
     if (const QueueId history = record->info->history) remove_hidden_queue(history, effects);
-    hash_weight_ -= record->bindings.weight();
     forwarding_.remove(*record->info);
     tables_.exchanges.erase({vhost, name});
     TopicEditor(tables_, effects.arguments_changed).on_exchange_removed(vhost, name);
@@ -107,13 +106,11 @@ void Catalog::change_routes(const BindingInfo& binding, bool add) {
   ExchangeRecord changed = *record;
   const auto fields = header_fields(binding.arguments.parsed());
   const routing::Binding route{target_of(binding), binding.routing_key, fields, binding.hash_id};
-  hash_weight_ -= changed.bindings.weight();
   tables_.exchanges.erase({binding.vhost, binding.source});  // so that the routes change in place
   if (add)
     changed.bindings.add(route);
   else
     changed.bindings.remove(route);
-  hash_weight_ += changed.bindings.weight();
   tables_.exchanges.put(std::move(changed));
 }
 
