@@ -272,6 +272,9 @@ class Shovel::Impl {
     const Outcome<std::string> queue = co_await declare();
     if (!queue) co_return std::unexpected(queue.error());
     if (auto opened = co_await cursor_.open(*queue, is_stream(*queue)); !opened) co_return opened;
+    // A queue's refusal of the cursor's probe ends an AMQP 1.0 connection.
+    if (!engine_.is_stopping() && !engine_.source_end().is_connected())
+      if (auto connected = co_await connect(); !connected) co_return connected;
     // A static shovel that has finished counts again after its node's restart.
     if (const auto left = cursor_.remaining(); left && (*left > 0 || !identity_.vhost.empty()))
       remaining_ = left;

@@ -35,14 +35,29 @@ std::optional<StreamPosition::Record> stream_record_of(const Message& message) {
       static_cast<std::uint32_t>(checksum.checksum() ^ message.body.size())};
 }
 
+// The end of a probe would delete an auto-delete queue, so such a queue must refuse it. RabbitMQ's
+// queues refuse any offset. Warren's ignore it, and need the second argument.
+Subscription stream_probe(std::string queue, amqp::FieldValue start) {
+  Subscription probe{.queue = std::move(queue), .prefetch = 1, .limit = 1};
+  probe.arguments.add(stream_offset_name, std::move(start));
+  probe.arguments.add("x-warren-stream-probe", true);
+  return probe;
+}
+
+// Any other refusal may be temporary, and a stream would then skip records without the filter.
+bool refuses_offset_filter(const std::string& error) {
+  return error.contains(Link::attach_failure) &&
+         (error.contains("stream-offset-spec") || error.contains("amqp:not-implemented") ||
+          error.contains("amqp:invalid-field") || error.contains("amqp:decode-error"));
+}
+
 // Ends the previous subscription, and returns the first record from `start` on, if one arrives.
 asio::awaitable<Outcome<std::optional<StreamPosition::Record>>> read_one_record(
     TransferEngine& engine, std::string queue, amqp::FieldValue start) {
   TransferEnd& source = engine.source_end();
   const Inbox& inbox = source.inbox();
   source.discard_deliveries();
-  Subscription probe{.queue = std::move(queue), .prefetch = 1, .limit = 1};
-  probe.arguments.add(stream_offset_name, std::move(start));
+  Subscription probe = stream_probe(std::move(queue), std::move(start));
   Outcome<> done = co_await source.reopen();
   if (done) done = co_await source.subscribe(std::move(probe));
   if (!done) co_return std::unexpected(done.error());
@@ -114,6 +129,10 @@ asio::awaitable<Outcome<>> StreamCursor::open(std::string queue, std::optional<b
   Outcome<amqp::FieldValue> offset = start();
   if (first == "last" && !position_->record && position_->since_s != 0)
     offset = co_await find_last_at(engine_, std::move(queue), start());
+  if (!offset && offset.error().contains(stream_offset_name)) {
+    is_stream_ = false;
+    co_return co_await engine_.source_end().reopen();
+  }
   if (!offset) co_return fault("the source: {}", offset.error());
   arguments_.set(stream_offset_name, *std::move(offset));
   co_return Outcome<>();
@@ -132,10 +151,8 @@ asio::awaitable<Outcome<>> StreamCursor::verify(std::string queue) {
   TransferEnd& source = engine_.source_end();
   const Inbox& inbox = source.inbox();
   const std::optional<StreamPosition::Record> expected = position_->record;
-  // The end of a probe would delete an auto-delete queue. A queue ignores or refuses a start time.
   if (!expected) co_return Outcome<>();
-  Subscription probe{.queue = queue, .prefetch = 1, .limit = 1};
-  probe.arguments.add(stream_offset_name, static_cast<std::int64_t>(expected->offset));
+  Subscription probe = stream_probe(queue, static_cast<std::int64_t>(expected->offset));
   const Outcome<> subscribed = co_await source.subscribe(std::move(probe));
   source.flush();
   const auto deadline = Clock::now() + missing_record_timeout;
@@ -146,6 +163,7 @@ asio::awaitable<Outcome<>> StreamCursor::verify(std::string queue) {
     // It is a queue, whose messages had the header because they once were in a stream.
     *position_ = {};
     is_stream_ = false;
+    if (!source.is_connected()) co_return Outcome<>();
   } else if (!inbox.error.empty() || !inbox.problem.empty()) {
     co_return std::unexpected(inbox.error.empty() ? inbox.problem : inbox.error);
   } else if (!inbox.messages.empty()) {
@@ -195,8 +213,8 @@ bool StreamCursor::withdraw_start_after(const std::string& error) {
   if (engine_.is_stopping() || position_->record || !arguments_.contains(stream_offset_name) ||
       definition_.consumer_arguments.contains(stream_offset_name))
     return false;
-  // Brokers with other addresses than RabbitMQ's may refuse the filter in any words.
-  const bool may_lack_filter = error.contains(Link::attach_failure) &&
+  // Brokers with other addresses than RabbitMQ's may not know the filter.
+  const bool may_lack_filter = refuses_offset_filter(error) &&
                                !definition_.source.address.value_or("").starts_with("/queues/");
   if (!may_lack_filter && !error.contains(stream_offset_name)) return false;
   arguments_ = definition_.consumer_arguments;

@@ -160,6 +160,11 @@ Result<void> Subscriber::subscribe_to_replies(const Subscription& wanted,
 Result<queue::Consumer> Subscriber::request_of(const Subscription& wanted,
                                                const catalog::QueueInfo& queue) const {
   const std::string resource = resource_of(queue);
+  // A shovel cancels this consumer at once, which would delete the queue. It recognizes the refusal
+  // by the name x-stream-offset.
+  if (queue.auto_delete && wanted.arguments.contains("x-warren-stream-probe"))
+    return fail(ReplyCode::precondition_failed,
+                fmt::format("invalid arg 'x-stream-offset' for {}: it is not a stream", resource));
   const auto priority =
       consumer_priority(wanted.arguments, resource, catalog::queue_type_of(queue.arguments));
   if (!priority) return std::unexpected(priority.error());

@@ -18,6 +18,10 @@ amqp_client::Amqp10Link::Options receiver_options(const Subscription& subscripti
     amqp10::Writer writer(options.properties);
     const auto map = writer.begin_map();
     writer.symbol("rabbitmq:priority").i32(static_cast<std::int32_t>(*priority)).end(map);
+  } else if (subscription.arguments.contains("x-warren-stream-probe")) {
+    amqp10::Writer writer(options.properties);
+    const auto map = writer.begin_map();
+    writer.symbol("warren:stream-probe").boolean(true).end(map);
   }
   if (const amqp::FieldValue* start = subscription.arguments.find("x-stream-offset")) {
     constexpr std::string_view filter = "rabbitmq:stream-offset-spec";

@@ -1,7 +1,12 @@
 """A shovel from a stream continues after its last confirmed record."""
 
+import contextlib
 import json
 import pathlib
+import select
+import socket
+import socketserver
+import threading
 import time
 
 import pytest
@@ -97,6 +102,59 @@ def test_an_offset_in_the_first_message_does_not_delete_an_auto_delete_queue(
     expect(remote, range(3))
     append(source, range(3, 5))
     expect(remote, range(3, 5))
+
+
+@pytest.mark.parametrize("keys", [{}, {"src_protocol": "amqp10", "src_address": "/queues/log"},
+                                  {"src_consumer_args": {"x-stream-offset": "last"}}])
+def test_checking_a_position_does_not_delete_an_auto_delete_queue(up: Site, remote: Site,
+                                                                  keys: Row) -> None:
+    up.channel.queue_declare("log", durable=True)
+    start(remote, src_uri=up.uri, **keys)
+    if "src_consumer_args" not in keys:
+        up.publish("", "log", b"0", headers={"x-stream-offset": 70})
+        expect(remote, range(1))
+        await_saved(remote, 70)
+    start(remote, paused=True)
+    up.channel.queue_delete("log")
+    up.channel.queue_declare("log", durable=True, auto_delete=True)
+    append(up, range(1, 4))
+    start(remote, src_uri=up.uri, reconnect_delay=0, **keys)
+    expect(remote, range(1, 4))
+
+
+def test_a_failed_attach_keeps_the_start_time(up: Site, remote: Site) -> None:
+    has_failed = threading.Event()
+
+    class Relay(socketserver.BaseRequestHandler):
+        """Closes the first connection that asks for an offset."""
+
+        def handle(self) -> None:
+            with (contextlib.suppress(OSError),
+                  socket.create_connection(("127.0.0.1", up.port)) as broker):
+                other = {self.request: broker, broker: self.request}
+                while ready := select.select(list(other), [], [], 60)[0]:
+                    if not (data := ready[0].recv(65536)):
+                        return
+                    if b"stream-offset-spec" in data and not has_failed.is_set():
+                        has_failed.set()
+                        return
+                    other[ready[0]].sendall(data)
+
+    keys = {"src_protocol": "amqp10", "src_address": "/amq/queue/log"}
+    declare(up, remote)
+    start(remote, src_uri=up.uri, **keys)
+    start(remote, paused=True)
+    append(up, range(3))
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay) as server:
+        server.daemon_threads = True
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        try:
+            uri = up.uri.replace(f":{up.port}/", f":{server.server_address[1]}/")
+            start(remote, src_uri=uri, **keys)
+            expect(remote, range(3))
+        finally:
+            server.shutdown()
+    assert has_failed.is_set()
 
 
 @pytest.mark.parametrize("count", [pytest.param(1, marks=pytest.mark.slow), 4])

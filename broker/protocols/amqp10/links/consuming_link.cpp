@@ -197,6 +197,8 @@ service::Subscription ConsumingLink::consumer_of(const std::string& queue) {
                                .no_ack = sends_settled_};
   if (const auto priority = request().properties.find("rabbitmq:priority").as_integer())
     wanted.arguments.add("x-priority", *priority);
+  if (request().properties.find("warren:stream-probe").as_bool().value_or(false))
+    wanted.arguments.add("x-warren-stream-probe", true);
   wanted.link.emplace().on_report = [this](const service::CreditReport& report) {
     if (report.drained) use_credit(report.unused);
     available_ = report.available;
