@@ -28,7 +28,7 @@ constexpr OptionHelp option_helps[] = {
     {"--all", only_for_compatibility},
     {"--allow-degraded",
      "Accept that messages lose properties, their exchange or their time, that retained ones are "
-     "not copied to RabbitMQ, and that the limits of a stream or a drop-head queue remove some"},
+     "not copied, and that the limits of a stream or a drop-head queue remove some"},
     {"--append", "Add the messages even to queues that already hold some"},
     {"--apply-to", "all (default), exchanges, queues, classic_queues, quorum_queues or streams"},
     {"--backup", "Check only this backup (default: all)", "verify_backup"},

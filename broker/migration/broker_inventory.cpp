@@ -1,6 +1,7 @@
 #include "broker/migration/broker_inventory.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 
@@ -129,6 +130,15 @@ std::uint16_t BrokerInventory::mqtt_port(const Api& api, bool tls) const {
     return listed;
   if (!api.get("health/checks/protocol-listener/" + amqp_client::escaped(protocol))) return 0;
   return tls ? 8883 : 1883;
+}
+
+bool BrokerInventory::serves_mqtt(const Api& api) const {
+  const bool lists_listeners = !items_of(member(overview, "listeners")).empty();
+  const std::array protocols{"mqtt", "mqtt/ssl", "http/web-mqtt", "https/web-mqtt"};
+  return std::ranges::any_of(protocols, [&](const char* protocol) {
+    if (lists_listeners) return port_of(protocol) != 0;
+    return api.get("health/checks/protocol-listener/" + amqp_client::escaped(protocol)).has_value();
+  });
 }
 
 bool BrokerInventory::is_rabbitmq_4() const {

@@ -24,6 +24,8 @@ struct BrokerInventory {
   std::vector<std::uint16_t> stream_ports(const Api& api, bool tls) const;
   // The port of MQTT. It is 0 if the broker has no such listener.
   std::uint16_t mqtt_port(const Api& api, bool tls) const;
+  // Whether it has an MQTT listener of any kind, including WebSocket.
+  bool serves_mqtt(const Api& api) const;
   bool is_rabbitmq() const { return text_at(overview, "product_name") != "Warren"; }
   // From release 4 on, RabbitMQ stores AMQP 1.0 messages as they were published.
   bool is_rabbitmq_4() const;

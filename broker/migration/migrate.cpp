@@ -1,7 +1,6 @@
 #include "broker/migration/migrate.h"
 
 #include <algorithm>
-#include <array>
 
 #include "broker/migration/broker_inventory.h"
 #include "broker/migration/clients.h"
@@ -189,8 +188,13 @@ class Migration {
   void copy_retained() {
     if (parts_.transfer.is_stopped()) return;
     if (parts_.destination.is_rabbitmq()) return report_retained_left();
-    if (parts_.from_rabbitmq && parts_.plan.mqtt.port == 0 && parts_.plan.retained_topics.empty())
+    if (parts_.from_rabbitmq && parts_.plan.mqtt.port == 0 && parts_.plan.retained_topics.empty()) {
+      if (parts_.source.serves_mqtt(parts_.plan.source))
+        parts_.report_degraded(
+            "retained MQTT messages are not migrated, because the source has no suitable MQTT "
+            "listener: give its address with --mqtt");
       return;
+    }
     parts_.transfer.disconnect_idle();
     for (const std::string& vhost : parts_.definition_sync.vhosts()) {
       const Outcome<std::size_t> copied = parts_.retained.copy(vhost);
@@ -339,20 +343,16 @@ class Migration {
 
 void warn_about_mqtt(const Plan& plan, const BrokerInventory& source,
                      const BrokerInventory& destination) {
-  const auto is_listed = [&](const char* protocol) { return source.port_of(protocol) != 0; };
-  const std::array listeners{"mqtt", "mqtt/ssl", "http/web-mqtt", "https/web-mqtt"};
-  if (plan.mqtt.port == 0 && std::ranges::none_of(listeners, is_listed)) return;
+  if (plan.mqtt.port == 0 && !source.serves_mqtt(plan.source)) return;
   if (destination.is_rabbitmq())
     return plan.warn(
         "retained MQTT messages are not migrated to RabbitMQ: publish them again. Waiting MQTT 5 "
         "messages lose the Payload Format Indicator and repeated User Properties");
-  if (!source.is_rabbitmq() || !plan.retained_topics.empty()) return;
-  plan.warn(plan.mqtt.port == 0
-                ? "retained MQTT messages are not migrated, because the source has no suitable "
-                  "MQTT listener: give its address with --mqtt"
-                : "RabbitMQ cannot list its retained MQTT messages. Only those are migrated whose "
-                  "topic has a subscription without wildcards, or a message in a session: name "
-                  "the other topics with --retained-topics");
+  if (!source.is_rabbitmq() || !plan.retained_topics.empty() || plan.mqtt.port == 0) return;
+  plan.warn(
+      "RabbitMQ cannot list its retained MQTT messages. Only those are migrated whose "
+      "topic has a subscription without wildcards, or a message in a session: name "
+      "the other topics with --retained-topics");
 }
 
 Outcome<Completion> plan_and_run(Plan& plan, const BrokerInventory& source,

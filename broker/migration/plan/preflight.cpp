@@ -338,6 +338,11 @@ class PreflightCheck {
     };
     if (destination_.is_rabbitmq() && std::ranges::any_of(vhosts_, leaves_retained))
       add_degradation("Retained MQTT messages stay at the source.");
+    if (source_.is_rabbitmq() && !destination_.is_rabbitmq() && plan_.mqtt.port == 0 &&
+        source_.serves_mqtt(plan_.source))
+      add_degradation(
+          "Retained MQTT messages stay at the source, which has no suitable MQTT listener: give "
+          "its address with --mqtt.");
     if (has_streams_ && destination_.is_rabbitmq())
       add_degradation("The records of streams get new offsets and times.");
     else if (has_streams_ && source_.is_rabbitmq() && plan_.stream_port == 0 &&

@@ -428,6 +428,17 @@ def test_retained_messages_move_where_their_topics_are_known(places: Places,
         assert "Copied 6 retained" in move(new, further)
 
 
+def test_retained_messages_without_a_listener_are_a_degraded_result(places: Places) -> None:
+    old, new, _ = places
+    with device(old) as publisher:
+        publisher.publish("state", b"on", retain=True)
+    tls = ("--mqtt", "mqtts://127.0.0.1")  # the source has no such listener
+    warning = "no suitable MQTT listener"
+    assert warning in move(old, new, *tls, "--dry-run", status=65)
+    assert warning in move(old, new, *tls, status=65)
+    assert warning in move(old, new, *tls, "--allow-degraded")
+
+
 def test_retained_messages_stay_out_of_rabbitmq_only_with_consent(places: Places) -> None:
     rabbit, warren, _ = places
     move(warren.make(), rabbit)
