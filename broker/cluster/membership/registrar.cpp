@@ -17,6 +17,8 @@ namespace warren::cluster {
 namespace {
 
 constexpr Milliseconds busy_period{20};
+// After a longer gap between two ticks, this node was paused, and could not hear the others.
+constexpr Milliseconds longest_tick_gap{3000};
 
 proto::RegisterReply acceptance(const catalog::Outcome& outcome, const catalog::Snapshot& catalog) {
   proto::RegisterReply reply;
@@ -97,13 +99,17 @@ void Registrar::command(catalog::Command command, catalog_group::CatalogLeader::
 }
 
 void Registrar::tick() {
+  const BootTime now = lane_.reactor().now();
   const bool founded = catalog().cluster_id() == belonging_.cluster_id;
   if (leads() && !founded && commands_ == 0) initialize_catalog();
   plan();
-  const bool calm = leads() && founded && !detect_dead_nodes(lane_.reactor().now());
+  const bool calm = leads() && founded && !detect_dead_nodes(now);
   const Milliseconds period = failures_.period();
   timer_.start(calm ? runtime::aligned_wait(period, lane_.reactor().wall_ms()) : busy_period,
-               [this] { tick(); });
+               [this, now] {
+                 if (lane_.reactor().now() - now > longest_tick_gap) failures_.begin_term();
+                 tick();
+               });
 }
 
 // Plans once per layout: each step changes the layout, and so does anything that invalidates a
