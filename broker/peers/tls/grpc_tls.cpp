@@ -115,7 +115,7 @@ std::string tls_failure_in(const std::string& error) {
     if (error.contains(of_network)) return {};
   if (error.contains("certificate verify failed"))
     return "its certificate has expired, or is not from a CA in this node's cluster.tls.cacertfile";
-  return "it has cluster.tls off, or does not accept this node's certificate";
+  return "it has cluster.tls off, does not accept this node's certificate, or answers too slowly";
 }
 
 void redirect_grpc_log() {
