@@ -3,6 +3,7 @@ node keeps for a removed object adds up."""
 
 import contextlib
 import random
+import re
 import uuid
 from collections.abc import Callable
 
@@ -21,6 +22,7 @@ from soak_queues import connect
 from stream_peer import Code, StreamPeer
 
 PREFIX = "churn-"
+OBJECT_NAME = re.compile(rf"(?:jms\.durable\.)?({PREFIX}\w+)")
 COMPACTED = "compacted"
 QUEUE_KINDS: list[dict[str, object]] = [
     {}, {"x-queue-type": "quorum"}, {"x-max-priority": 3}, {"x-single-active-consumer": True}]
@@ -28,6 +30,7 @@ DELETE_TOPICS = Api(20, NEVER, [("names", [STRING]), ("timeout", INT32)],
                     [THROTTLE, ("topics", [("name", STRING), ERROR])])
 LISTINGS = ("overview", "nodes", "queues", "exchanges", "bindings", "connections", "channels",
             "consumers", "definitions", "shovels", "federation-links")
+interrupted_names: set[str] = set()
 
 
 def queues(node: Endpoint, name: str) -> None:
@@ -136,23 +139,42 @@ def tenants(node: Endpoint, name: str) -> None:
         site.wait_for_links()
         site.publish("federated", "key", b"shovelled")
         site.receive("out", 1)
-    # This includes those of interrupted attempts, whose links would keep their connections.
     for kind in ("vhosts", "users"):
-        for row in node.api.get(kind):
-            if row["name"].startswith(PREFIX):
-                node.api.do("DELETE", f"{kind}/{row['name']}")
+        delete(node, f"{kind}/{name}")
 
 
 def listings(node: Endpoint, _name: str) -> None:
     node.api.get(random.choice(LISTINGS))
 
 
+def delete(node: Endpoint, path: str) -> None:
+    answer = node.api.ask("DELETE", path)
+    assert answer.status in (204, 404), f"DELETE {path}: {answer}"
+
+
+def remove_leftovers(node: Endpoint) -> Steps:
+    """The objects of interrupted attempts would add up, and look like a leak of the node."""
+    for kind in ("vhosts", "users", "queues/%2F", "exchanges/%2F"):
+        for row in node.api.get(f"{kind}?columns=name"):
+            if (match := OBJECT_NAME.match(row["name"])) and match[1] in interrupted_names:
+                delete(node, f"{kind}/{row['name']}")
+    yield True
+
+
 def add(load: Load, churn: Callable[[Endpoint, str], None], rest_s: float) -> None:
+    """Each node gets its own client, so that the others cannot hide a node that always fails."""
     def client(node: Endpoint) -> Steps:
-        churn(node, PREFIX + uuid.uuid4().hex)
+        name = PREFIX + uuid.uuid4().hex
+        try:
+            churn(node, name)
+        except Exception:
+            interrupted_names.add(name)
+            raise
         yield True
 
-    load.add_sender(f"churn of {churn.__name__}", client, load.nodes, rest_s)
+    for number, node in enumerate(load.nodes, 1):
+        load.add_sender(f"churn of {churn.__name__} {number}", client, [node],
+                        rest_s * len(load.nodes))
 
 
 def start(load: Load) -> None:
@@ -161,3 +183,4 @@ def start(load: Load) -> None:
                           (jms_subscriptions, 3), (super_streams, 3), (kafka_topics, 1),
                           (tenants, 5), (listings, 1)):
         add(load, churn, rest_s)
+    load.add_sender("removal of leftovers", remove_leftovers, load.nodes, 5)
