@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace warren::simulation {
 namespace {
 // Handouts whose content was still being read when their stream broke.
@@ -268,12 +270,27 @@ void Checkers::on_delivery(GroupId group, const queue::Delivery& delivery) {
 void Checkers::check_stream(GroupId group, const Key& key, const queue::Delivery& delivery) {
   const MessageId message = delivery.held.message;
   const bool letter = is_letter(group, message);
-  if (!streams.on_message(delivery.queue, *delivery.offset, key.publisher, key.sequence, !letter))
+  // A retry after a nack is a new publish, so it follows the messages that were sent in between.
+  const bool is_late_retry =
+      repeated_.contains(key) &&
+      std::any_of(ids_.upper_bound({key, delivery.queue}),
+                  ids_.lower_bound({Key{key.publisher + 1, 0}, QueueId()}), [&](const auto& later) {
+                    return later.first.second == delivery.queue && later.second < message;
+                  });
+  if (!streams.on_message(delivery.queue, *delivery.offset, key.publisher, key.sequence,
+                          !letter && !is_late_retry))
     return;
   if (letter) return on_gone(group, key, message);
   if (!ids_.try_emplace({key, delivery.queue}, message).second)
     world_.violation(fmt::format("stream {}: {}:{} is there twice", delivery.queue, key.publisher,
                                  key.sequence));
+  // Numbered messages keep their order among each other, even if they are retries.
+  if (!delivery.content.properties.contains("x-publisher-sequence")) return;
+  std::uint64_t& last = firsts_[{delivery.queue, key.publisher, std::uint8_t{0}}].sequence;
+  if (key.sequence <= last)
+    world_.violation(fmt::format("stream {}: {}:{} is stored after the number {}", delivery.queue,
+                                 key.publisher, key.sequence, last));
+  last = key.sequence;
 }
 
 // As its publisher sent it: once to each queue, in order.
