@@ -58,7 +58,7 @@ void RetryChecker::on_handout(const LedGroup& led, const queue::Delivery& delive
   if (record == nullptr || !retries(*record)) return;
   const auto message = record->messages.find(delivery.held.message);
   if (!message) return;
-  check_place(led, *record, message->ordinal);
+  check_place(led, *record, message->ordinal, delivery.held.checkout);
   const auto at = waiting_.find({led.group, delivery.queue, message->ordinal});
   if (at == waiting_.end()) return;
   if (led.now < at->second.due)
@@ -70,12 +70,14 @@ void RetryChecker::on_handout(const LedGroup& led, const queue::Delivery& delive
 
 // Nothing that is there, and nobody's, stands before what is handed out.
 void RetryChecker::check_place(const LedGroup& led, const queue::QueueRecord& record,
-                               Ordinal ordinal) {
+                               Ordinal ordinal, CheckoutId checkout) {
   const auto first = waiting_.lower_bound({led.group, record.id, Ordinal()});
   const auto end = waiting_.lower_bound({led.group, record.id, ordinal});
   for (auto at = first; at != end; ++at) {
     const Waiting& waiting = at->second;
     if (waiting.handed_out || waiting.due.next(prompt_ms) > led.now) continue;
+    // The order is decided at the checkout. A slow read may delay the sending for much longer.
+    if (checkout <= waiting.last_before_overdue) continue;
     const auto message = record.messages.find(waiting.ordinal);
     if (!message || led.dispatcher.checkout_of(record.id, message->id)) continue;
     world_.violation(fmt::format("queue {}: {}.{} was to be tried again at {}, and is passed over",
@@ -84,6 +86,10 @@ void RetryChecker::check_place(const LedGroup& led, const queue::QueueRecord& re
 }
 
 void RetryChecker::look(const LedGroup& led) {
+  const CheckoutId last = led.dispatcher.context().term.last_checkout();
+  for (auto& [place, waiting] : waiting_)
+    if (std::get<0>(place) == led.group && waiting.due.next(prompt_ms) > led.now)
+      waiting.last_before_overdue = std::max(waiting.last_before_overdue, last);
   led.machine.for_each_queue([&](const queue::QueueRecord& record) {
     if (record.retries->empty()) return;
     const auto wait = std::ranges::count_if(

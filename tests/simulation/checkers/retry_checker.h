@@ -38,10 +38,12 @@ class RetryChecker {
     Ordinal ordinal;
     Stamp due;
     bool handed_out = false;  // since then
+    CheckoutId last_before_overdue{};
   };
   void on_returned(GroupId group, const queue::MessageRef& ref, const queue::QueueRecord& record,
                    Stamp before, Stamp after);
-  void check_place(const LedGroup& led, const queue::QueueRecord& record, Ordinal ordinal);
+  void check_place(const LedGroup& led, const queue::QueueRecord& record, Ordinal ordinal,
+                   CheckoutId checkout);
 
   World& world_;
   std::map<std::tuple<GroupId, QueueId, Ordinal>, Waiting> waiting_;
