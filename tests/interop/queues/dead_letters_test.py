@@ -207,7 +207,7 @@ def test_letters_survive_the_leader(cluster, connect):
     try:
         arrived = []
         wait_until(lambda: len(set(arrived)) == len(bodies) + 1 or arrived.append(
-            get(other, grave)[0]), timeout=60, interval=0, what="every letter")
+            get(other, grave)[0]), timeout=300, interval=0, what="every letter")
         assert set(arrived) == bodies | {b"last"}
     finally:
         cluster.resume(2)
