@@ -268,5 +268,5 @@ def test_a_shovel_gets_committed_records_and_a_link_none(cluster, history, name,
     site.set_upstream("topic", source, queue=history.stream)
     site.set_policy("link", "^copy$", "queues")
     site.channel.basic_consume("copy", lambda *_: None)
-    wait_until(lambda: any("stream_queue" in row.get("error", "") for row in site.links()),
+    wait_until(lambda: any("is a stream" in row.get("error", "") for row in site.links()),
                what="the refusal of the link")
