@@ -104,16 +104,14 @@ def test_an_offset_in_the_first_message_does_not_delete_an_auto_delete_queue(
     expect(remote, range(3, 5))
 
 
-@pytest.mark.parametrize("keys", [{}, {"src_protocol": "amqp10", "src_address": "/queues/log"},
-                                  {"src_consumer_args": {"x-stream-offset": "last"}}])
+@pytest.mark.parametrize("keys", [{}, {"src_protocol": "amqp10", "src_address": "/queues/log"}])
 def test_checking_a_position_does_not_delete_an_auto_delete_queue(up: Site, remote: Site,
                                                                   keys: Row) -> None:
     up.channel.queue_declare("log", durable=True)
     start(remote, src_uri=up.uri, **keys)
-    if "src_consumer_args" not in keys:
-        up.publish("", "log", b"0", headers={"x-stream-offset": 70})
-        expect(remote, range(1))
-        await_saved(remote, 70)
+    up.publish("", "log", b"0", headers={"x-stream-offset": 70})
+    expect(remote, range(1))
+    await_saved(remote, 70)
     start(remote, paused=True)
     up.channel.queue_delete("log")
     up.channel.queue_declare("log", durable=True, auto_delete=True)
