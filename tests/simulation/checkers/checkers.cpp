@@ -270,16 +270,9 @@ void Checkers::on_delivery(GroupId group, const queue::Delivery& delivery) {
 void Checkers::check_stream(GroupId group, const Key& key, const queue::Delivery& delivery) {
   const MessageId message = delivery.held.message;
   const bool letter = is_letter(group, message);
-  // A retry after a nack is a new publish, so it follows the messages that were sent in between.
-  const bool is_late_retry =
-      repeated_.contains(key) &&
-      std::any_of(ids_.upper_bound({key, delivery.queue}),
-                  ids_.lower_bound({Key{key.publisher + 1, 0}, QueueId()}), [&](const auto& later) {
-                    return later.first.second == delivery.queue && later.second < message;
-                  });
-  if (!streams.on_message(delivery.queue, *delivery.offset, key.publisher, key.sequence,
-                          !letter && !is_late_retry))
+  if (!streams.on_message(delivery.queue, *delivery.offset, key.publisher, key.sequence, !letter))
     return;
+  if (repeated_.contains(key)) streams.mark_retry(delivery.queue, *delivery.offset);
   if (letter) return on_gone(group, key, message);
   if (!ids_.try_emplace({key, delivery.queue}, message).second)
     world_.violation(fmt::format("stream {}: {}:{} is there twice", delivery.queue, key.publisher,

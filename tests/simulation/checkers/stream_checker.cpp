@@ -64,6 +64,7 @@ void StreamChecker::at_end() {
   for (const auto& [place, seen] : log_) {
     if (!seen.in_order) continue;
     std::uint64_t& before = last[{place.first, seen.publisher}];
+    if (seen.is_retry && seen.sequence < before) continue;
     if (seen.sequence <= before)
       world_.violation(fmt::format("stream {}: {}:{} stands behind {}", place.first, seen.publisher,
                                    seen.sequence, before));

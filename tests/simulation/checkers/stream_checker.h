@@ -25,6 +25,8 @@ class StreamChecker {
   // True: nobody has seen that offset before.
   bool on_message(QueueId queue, Ordinal offset, std::uint64_t publisher, std::uint64_t sequence,
                   bool in_order);
+  // A retry after a nack is a new publish, so it may follow the messages that were sent in between.
+  void mark_retry(QueueId queue, Ordinal offset) { log_.at({queue, offset}).is_retry = true; }
   // Has the channel read everything below?
   bool is_at(std::uint64_t channel, Ordinal next) const;
   // Each publisher's messages stand in the order in which it sent them.
@@ -43,6 +45,7 @@ class StreamChecker {
   struct Seen {
     std::uint64_t publisher = 0, sequence = 0;
     bool in_order = false;
+    bool is_retry = false;
   };
 
   World& world_;
