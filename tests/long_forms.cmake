@@ -62,8 +62,8 @@ warren_test(away_long SCRIPT cluster/away.py --groups 8 --mib 1200 SHARDS disks)
 
 warren_long_forms(overload interop/overload/overload_test.py interop/overload/large_message_test.py
   interop/overload/many_queues_test.py interop/overload/memory_long.py interop/tls/cost_long.py
-  interop/overload/all_protocols_long.py interop/kafka/kafka_slow_consumers_long.py)
-warren_long_forms(overload interop/overload/hash_weights_test.py)
+  interop/overload/all_protocols_long.py interop/kafka/kafka_slow_consumers_long.py
+  interop/overload/hash_weights_test.py)
 warren_test(memory_budget_long PYTEST interop/overload/memory_budget_test.py
   ENV WARREN_TEST_SCALE=10 SHARDS overload)
 
