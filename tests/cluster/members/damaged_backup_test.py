@@ -2,6 +2,7 @@
 
 import urllib.request
 
+import pytest
 import released
 from damage_test import COUNT, SETTINGS, body, consume, file_with, flip, lead, publish, write_files
 from secret_test import released_server
@@ -67,6 +68,7 @@ def test_a_single_node_saves_what_it_can_read_and_names_the_rest(fleet, tmp_path
     assert f"complete: {COUNT} messages" in node.ctl("backup", "--share", 100, earlier)
 
 
+@pytest.mark.skipif(released.LEVEL < 3, reason="not applicable: the release has no backups")
 def test_a_damaged_node_of_the_last_release_is_backed_up(fleet, tmp_path):
     """Below level 4, its leader does not answer a request for a damaged entry."""
     old, new, folder = fleet.nodes[0], fleet.nodes[1], tmp_path / "backups"

@@ -258,6 +258,7 @@ def test_five_nodes_share_the_load_of_three(fleet: Fleet) -> None:
         assert led(first, "hot") == balanced
 
 
+@pytest.mark.skipif(released.LEVEL < 3, reason="not applicable: queues are spread from level 3 on")
 def test_a_cluster_with_a_released_node_spreads_imports_and_leaders(fleet: Fleet) -> None:
     old = fleet.nodes[2].start(*fleet.founders(3), IMPATIENT, server=released_server())
     first, second = fleet.start(2, IMPATIENT)

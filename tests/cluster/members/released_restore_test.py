@@ -11,7 +11,7 @@ from kafka_transactions import TransactionalProducer, visible_values
 from secret_test import released_server
 
 
-@pytest.mark.skipif(released.LEVEL != 4, reason="it needs topics without transactions")
+@pytest.mark.skipif(released.LEVEL != 4, reason="not applicable: the release has another level")
 def test_a_released_cluster_takes_only_plain_topics(fleet: Fleet, tmp_path: pathlib.Path) -> None:
     address = fleet.nodes[0].host, fleet.nodes[0].port + KAFKA_OFFSET
     [old] = fleet.start(1, "prometheus.tcp.port = none", "kafka.enabled = true",

@@ -54,7 +54,7 @@ def test_streams_keep_their_offsets_and_take_batches(fleet: Fleet, tmp_path: pat
     source, target = fleet.nodes[:2]
     has_backups = released.LEVEL >= 3
     for node in (source, target):
-        node.start("prometheus.tcp.port = none", server=released_server())
+        node.start(server=released_server())
     old = fill(source.ready())
     if has_backups:
         source.ctl("backup", "--share", 100, tmp_path / "old")
@@ -75,7 +75,7 @@ def test_streams_keep_their_offsets_and_take_batches(fleet: Fleet, tmp_path: pat
 def test_a_migration_names_what_a_released_version_cannot_keep(fleet: Fleet) -> None:
     older, newer, older_target = fleet.nodes[:3]
     for node in (older, older_target):
-        node.start("prometheus.tcp.port = none", server=released_server())
+        node.start(server=released_server())
     newer.start(*stream_settings(newer))
     old = fill(older.ready())
     offsets = f"queues/%2F/{STREAM}/offsets"
@@ -96,7 +96,7 @@ def test_a_migration_names_what_a_released_version_cannot_keep(fleet: Fleet) -> 
 
 
 def test_a_consumer_from_before_the_level_rose_gets_the_batches(fleet: Fleet) -> None:
-    node = fleet.nodes[0].start("prometheus.tcp.port = none", server=released_server())
+    node = fleet.nodes[0].start(server=released_server())
     old = fill(node.ready())
     with node.kill().start(*stream_settings(node)).ready().connect() as connection:
         channel = connection.channel()

@@ -8,8 +8,9 @@ from kafka_cluster import KAFKA_OFFSET
 from kafka_group_peer import ConsumerMember
 from kafka_peer import SASL_HANDSHAKE, Closed, Record
 from kafka_scram import scram_accepts
+from management import Management
 from secret_test import released_server
-from warren_cluster import wait_until
+from warren_cluster import HTTP_OFFSET, wait_until
 
 UNSUPPORTED_VERSION, POLICY_VIOLATION = 35, 44
 QUIET = "prometheus.tcp.port = none"
@@ -54,7 +55,12 @@ def write_and_read(client: KafkaClient) -> None:
 
 def check_that_scram_waits(new: Node, old: Node) -> None:
     new.ctl("add_user", "mixed", "secret")
-    old.ctl("authenticate_user", "mixed", "secret")
+    if released.LEVEL >= 2:
+        old.ctl("authenticate_user", "mixed", "secret")
+    else:  # The first release checks a password only in a login.
+        new.ctl("set_user_tags", "mixed", "management")
+        api = Management(old.port + HTTP_OFFSET, "mixed:secret")
+        wait_until(lambda: api.ask("GET", "whoami").status == 200, what="the new user's login")
     with connect(new) as client:
         assert client.call(SASL_HANDSHAKE, 1, mechanism="SCRAM-SHA-256").mechanisms == ["PLAIN"]
     new.says("SCRAM needs a finalized upgrade")
@@ -91,7 +97,7 @@ def check_that_a_full_partition_refuses_alike(client: KafkaClient, new: Node, ol
 
 
 def test_kafka_waits_for_level_4_and_then_has_the_old_streams(fleet: Fleet) -> None:
-    one, two, three = fleet.start(3, QUIET, server=released_server())
+    one, two, three = fleet.start(3, server=released_server())
 
     def upgrade(node: Node) -> None:
         node.kill().start(*fleet.founders(3), QUIET, "kafka.enabled = true",
