@@ -38,6 +38,7 @@ from warren_cluster import wait_until
 ORDER = (3, 2, 1)
 CONFIRM_MS = 500
 CLOSE = 1000  # entries behind the leader: the next node may stop
+PLUGINS = ("mqtt.enabled=true", "stomp.enabled=true")
 RELEASED, TODAY = "the released program", "today's program"
 # What each release says of a store of a newer level, and when it tries to join with an empty disk.
 # The first release has no cluster secret, so it gets no answer.
@@ -45,6 +46,15 @@ REFUSALS = {1: ("of a version that this program cannot read", "no answer from"),
             2: ("and this program reads up to 2", "supports only level 2: install the version"),
             3: ("reads only up to 3", "supports only level 3: install the version"),
             4: ("reads only up to 4", "supports only level 4: install the version")}
+
+
+class MixedCluster(MqttCluster):
+    def use(self, programs):
+        """The first release does not start with the settings of MQTT and STOMP."""
+        self.programs = programs
+        self.settings = [line for line in self.settings if line not in PLUGINS]
+        if programs == warren_cluster.BUILD or released.LEVEL > 1:
+            self.settings += PLUGINS
 
 
 class Upgrade:
@@ -59,7 +69,7 @@ class Upgrade:
         wait_until(lambda: not self.cluster.lives(node), 60, 0.05, f"node {node} to stop")
 
     def start(self, node, program):
-        self.cluster.programs = self.programs[program]
+        self.cluster.use(self.programs[program])
         self.cluster.quickstart("resume", node)
         self.runs[node] = program
 
@@ -291,7 +301,7 @@ class Upgrade:
 
     def too_old_is_told(self, node, sentence, patience=timing.HANG_S):
         """The released program is started on the node, which is down, and ended again."""
-        self.cluster.programs = self.programs[RELEASED]
+        self.cluster.use(self.programs[RELEASED])
         known = len(self.cluster.log(node))
         starting = subprocess.Popen(
             [warren_cluster.QUICKSTART, "resume", str(node), "--build-dir",
@@ -325,7 +335,7 @@ def refuse_the_released_program(upgrade, node=3):
 
 
 def run(cluster, programs):
-    cluster.programs = programs[RELEASED]
+    cluster.use(programs[RELEASED])
     cluster.start()
     survival_load.declare(cluster)
     cluster.wait_for_leaders(1)
@@ -365,7 +375,7 @@ def main():
         (pathlib.Path(scratch) / "warren-server").symlink_to(server)
         (pathlib.Path(scratch) / "warrenctl").symlink_to(warren_cluster.CTL)
         programs = {RELEASED: pathlib.Path(scratch), TODAY: warren_cluster.BUILD}
-        cluster = MqttCluster(settings=["test.placement=true"])
+        cluster = MixedCluster(settings=["test.placement=true"])
         try:
             broken = run(cluster, programs)
             if broken:
