@@ -82,18 +82,31 @@ class Publishers::Publisher final : public service::LogWriterSink {
     owner_.context_.client.flow_control().let_pass();
   }
 
+  // A named publisher gets no error, because its client would give the messages up. It stores none
+  // of its later frames either: after a higher id, a resent one would count as a duplicate.
   void refuse(const Frame& frame, std::size_t entries) {
     count(inspect::LogFlow::published, entries);
     count(inspect::LogFlow::errored, entries);
-    if (!std::exchange(has_failed_, true))
+    if (!has_gap_ && !std::exchange(has_failed_, true))
       log_failure("messages were not stored",
                   {ReplyCode::internal_error,
                    "an alarm is on, and waiting for its end would stop the connection's consumers; "
                    "give them their own connection"});
-    owner_.send_errors(frame, Code::stream_not_available);
+    if (reference_.empty())
+      owner_.send_errors(frame, Code::stream_not_available);
+    else
+      has_gap_ = true;
   }
 
-  bool is_named() const { return !reference_.empty(); }
+  // A MetadataUpdate makes the client resend. It waits for the end of the alarm, because it also
+  // ends the stream's subscriptions, and a disk alarm refuses the next publisher.
+  void on_tick(BootTime now) {
+    writer_->on_tick(now);
+    if (has_gap_ && writer_->is_idle() && owner_.context_.client.context().alarm().empty())
+      owner_.context_.drop_stream(stream_);
+  }
+
+  bool has_gap() const { return has_gap_; }
   std::size_t open_bytes() const { return open_bytes_; }
   bool is_for(std::string_view stream) const { return stream_ == stream; }
   bool has_reference(QueueId stream, std::string_view reference) const {
@@ -149,6 +162,7 @@ class Publishers::Publisher final : public service::LogWriterSink {
   Fifo<Submitted, 512> unanswered_;
   metrics::Meter<inspect::LogFlow> flow_{metrics::Keep::minute};
   bool has_failed_ = false;  // its latest batch; a series of errors is logged once
+  bool has_gap_ = false;     // it is named, and an alarm has discarded one of its frames
   bool is_silent_ = false;
 };
 
@@ -202,7 +216,7 @@ bool Publishers::publish(const Frame& frame, bool is_refused) {
   }
   if (survey->entries == 0) return true;
   Publisher& publisher = *found->second;
-  if (is_refused) [[unlikely]] {
+  if (is_refused || publisher.has_gap()) [[unlikely]] {
     publisher.refuse(frame, survey->entries);
     return true;
   }
@@ -265,14 +279,10 @@ bool Publishers::remove_stream(std::string_view stream) {
 
 void Publishers::on_tick(BootTime now) {
   for (const auto& [id, publisher] : declared_)
-    publisher->writer().on_tick(now);
+    publisher->on_tick(now);
   for (const auto& publisher : retired_)
     publisher->writer().on_tick(now);
   std::erase_if(retired_, [](const auto& publisher) { return publisher->writer().is_idle(); });
-}
-
-bool Publishers::has_named() const {
-  return std::ranges::any_of(declared_, [](const auto& one) { return one.second->is_named(); });
 }
 
 void Publishers::silence() {

@@ -36,7 +36,6 @@ class Publishers {
   // Nothing more is written to the client.
   void silence();
 
-  bool has_named() const;
   bool has_too_many_ids() const { return unanswered_ids_ >= context_.settings.unanswered_ids; }
   // True if all frames have an outcome.
   bool is_idle() const { return unanswered_ids_ == 0; }

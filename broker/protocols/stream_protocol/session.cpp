@@ -67,12 +67,10 @@ bool Session::is_full() const {
   return context_.client.awaits_cluster() || publishers_.has_too_many_ids();
 }
 
-// A named publisher always waits: once a later id is stored, the retry of a refused one would be
-// confirmed as a duplicate.
 bool Session::may_refuse_publishes() const {
   service::FlowControl& flow = context_.client.flow_control();
   return !context_.client.context().alarm().empty() && !flow.blocked_by().empty() &&
-         !flow.bodies().waits() && is_full() && !publishers_.has_named();
+         !flow.bodies().waits() && is_full();
 }
 
 // An alarm can last long, and the credit and offsets of subscriptions arrive behind the publishes.

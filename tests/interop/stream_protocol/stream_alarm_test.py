@@ -1,4 +1,4 @@
-"""An alarm refuses publishes only if they stall a consumer, and if a retry is safe."""
+"""An alarm refuses publishes only if they stall a consumer, and a retry loses nothing."""
 
 import socket
 import threading
@@ -66,10 +66,37 @@ def test_credit_and_offsets_pass_the_publishes_that_do_not_fit(node, client, nam
     assert client.stats(name)["committed_chunk_id"] == stored
 
 
-@pytest.mark.parametrize(("reference", "credit"), [
-    ("shop", 0), pytest.param("", 2, marks=pytest.mark.slow)])
-def test_publishes_wait_if_they_are_named_or_stall_nobody(node, client, name, reference, credit):
-    subscribe_and_raise_alarm(node, client, name, reference, credit)
+def test_a_named_publisher_stalls_no_consumer_and_can_resend(node, client, name):
+    subscribe_and_raise_alarm(node, client, name, "shop", credit=0)
+    send_frames(client)
+    client.credit()
+    assert client.chunk().bodies == [b"before"]
+    client.store_offset(name, "billing", 0)
+    assert client.query_offset(name, "billing") == 0
+    for key in (Key.PUBLISH_CONFIRM, Key.PUBLISH_ERROR, Key.METADATA_UPDATE):
+        assert not client.has_skipped(key)
+
+    node.ctl(1, "set_disk_free_limit", "1MB")
+    assert client.outcomes(1) == [(1, Code.OK)]
+    client.send_entries([(FRAMES + 1, RECORD)])  # it must not overtake the discarded ones
+    assert client.metadata_update() == (Code.NOT_AVAILABLE, name)
+    stored = client.sequence(name, "shop")
+    assert 0 < stored < FRAMES
+    assert client.outcomes(stored - 1) == [(one, Code.OK) for one in range(2, stored + 1)]
+    if client.has_skipped(Key.PUBLISH_ERROR):
+        assert client.outcomes(1) == [(FRAMES + 1, Code.NO_PUBLISHER)]
+    assert not client.has_skipped(Key.PUBLISH_CONFIRM)
+
+    assert client.declare_publisher(name, "shop") == Code.OK
+    send_frames(client)
+    assert client.outcomes(FRAMES) == [(one, Code.OK) for one in range(1, FRAMES + 1)]
+    assert client.stats(name)["committed_chunk_id"] == FRAMES
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("reference", ["shop", ""])
+def test_publishes_wait_if_they_stall_nobody(node, client, name, reference):
+    subscribe_and_raise_alarm(node, client, name, reference, credit=2)
     with ThreadPoolExecutor() as pool:
         sending = pool.submit(send_frames, client)
         time.sleep(STALL_S + 2)  # nothing may be refused in this time
