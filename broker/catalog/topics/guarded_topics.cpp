@@ -2,10 +2,22 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 
 #include "broker/catalog/arguments.h"
 
 namespace warren::catalog {
+
+namespace {
+
+bool allows_only_name(const Pattern& write, const CreateTopic& topic) {
+  if (write.finds_all() || !write.found_in(topic.name)) return false;
+  for (std::uint32_t number = 0; number < topic.partitions; ++number)
+    if (!write.found_in(partition_name(topic.name, number))) return true;
+  return false;
+}
+
+}  // namespace
 
 std::optional<Topic> guarded_topic(const Snapshot& catalog, std::string_view vhost,
                                    std::string_view exchange) {
@@ -15,6 +27,16 @@ std::optional<Topic> guarded_topic(const Snapshot& catalog, std::string_view vho
   const Argument* mark = find_argument(info->arguments, guarded_topic_argument);
   if (mark == nullptr || mark->value != "true") return std::nullopt;
   return Topic(catalog, *record);
+}
+
+std::vector<Pattern> outsider_patterns(const Snapshot& catalog, const CreateTopic& topic) {
+  std::vector<Pattern> patterns;
+  catalog.for_each_permission([&](const PermissionInfo& user) {
+    if (user.vhost == topic.vhost && !user.configure.empty() && !user.write.empty() &&
+        allows_only_name(Pattern::compile_or_nothing(user.write), topic))
+      patterns.push_back(Pattern::compile_or_nothing(user.configure));
+  });
+  return patterns;
 }
 
 Error unchecked_route_error() {

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "broker/base/error.h"
+#include "broker/base/pattern.h"
 #include "broker/catalog/levels.h"
+#include "broker/catalog/topics/topic_commands.h"
 #include "broker/catalog/topics/topic_directory.h"
 
 namespace warren::catalog {
@@ -19,6 +21,10 @@ inline constexpr std::string_view guarded_topic_argument = "x-kafka-topic";
 
 std::optional<Topic> guarded_topic(const Snapshot& catalog, std::string_view vhost,
                                    std::string_view exchange);
+
+// The configure patterns of the users who may write to an exchange with the topic's name, but not
+// to all its partitions.
+std::vector<Pattern> outsider_patterns(const Snapshot& catalog, const CreateTopic& topic);
 
 // The outcome of the later one of two commands that were checked without knowledge of each other:
 // a topic's creation, and a declaration that routes into it. Its sender must check again.

@@ -1,7 +1,11 @@
 // Catalog: creates, extends and deletes a topic as a whole.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <string>
+
 #include "broker/base/check.h"
+#include "broker/base/pattern.h"
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/super_streams/super_streams.h"
@@ -12,12 +16,29 @@
 
 namespace warren::catalog {
 
+namespace {
+
+// The sender omits `checked_sources` only if it found no such user, and lists no source that one
+// could have declared.
+bool has_unchecked_outsider(const Snapshot& catalog, const CreateTopic& command) {
+  return std::ranges::any_of(outsider_patterns(catalog, command), [&](const Pattern& configure) {
+    const auto matches = [&](const std::string& source) { return configure.found_in(source); };
+    return !command.checked_sources || std::ranges::any_of(*command.checked_sources, matches);
+  });
+}
+
+}  // namespace
+
 Result<void> Catalog::run(const CreateTopic& command, Applied& applied) {
   const Snapshot before(tables_);
   if (find_topic(before, command.vhost, command.name)) return {};
   if (auto room = check_room(before, command, queue_count_in(command.vhost)); !room) return room;
   if (command.checked_sources &&
       !forwarding_.has_only(command.vhost, command.name, *command.checked_sources))
+    return std::unexpected(unchecked_route_error());
+  const bool has_routes = !forwarding_.has_only(command.vhost, command.name, {});
+  if (tables_.level >= guarded_topics_level && has_routes &&
+      has_unchecked_outsider(before, command))
     return std::unexpected(unchecked_route_error());
   Arguments arguments;
   if (tables_.level >= guarded_topics_level)

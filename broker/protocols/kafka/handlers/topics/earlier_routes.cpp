@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <cstdint>
 #include <utility>
 
 #include "broker/base/pattern.h"
@@ -18,13 +17,6 @@ namespace {
 
 // Limits the size of the command.
 constexpr std::size_t max_checked_sources = 1000;
-
-bool allows_only_name(const Pattern& write, const catalog::CreateTopic& topic) {
-  if (write.finds_all() || !write.found_in(topic.name)) return false;
-  for (std::uint32_t number = 0; number < topic.partitions; ++number)
-    if (!write.found_in(catalog::partition_name(topic.name, number))) return true;
-  return false;
-}
 
 }  // namespace
 
@@ -40,12 +32,7 @@ Result<void> EarlierRoutes::check(catalog::CreateTopic& topic) {
     topic.checked_sources.emplace();
     return {};
   }
-  std::vector<Pattern> outsiders;  // their configure patterns
-  catalog_.for_each_permission([&](const catalog::PermissionInfo& user) {
-    if (user.vhost == vhost_ && !user.configure.empty() && !user.write.empty() &&
-        allows_only_name(Pattern::compile_or_nothing(user.write), topic))
-      outsiders.push_back(Pattern::compile_or_nothing(user.configure));
-  });
+  const std::vector<Pattern> outsiders = catalog::outsider_patterns(catalog_, topic);
   // External permissions cannot be listed. Those for another topic match only such a name.
   const bool is_unverifiable = has_external_users_ && catalog::name_before_number(topic.name);
   const bool is_safe = outsiders.empty() && !is_unverifiable;

@@ -252,6 +252,23 @@ TEST_F(Topics, ACreationIsRefusedIfARouteWasDeclaredAfterItsCheck) {
   EXPECT_TRUE(ok(create({"e"})).created);
 }
 
+TEST_F(Topics, ACreationIsRefusedIfARoutesUserGotPermissionAfterItsCheck) {
+  ok(RaiseLevel{guarded_topics_level});
+  const Error error = unchecked_route_error();
+  ok(PutUser{"late", "h", "a", {}});
+  ok(PutPermission{"/", "late", "^q$", "^(t|unrouted)$", "^q$"});
+  DeclareQueue dead_letters = queue("q");
+  dead_letters.arguments = {text("x-dead-letter-exchange", "t")};
+  ok(dead_letters);
+  EXPECT_TRUE(ok(CreateTopic{"/", "unrouted"}).created);
+  CreateTopic create{"/", "t"};
+  refused(create, error.code, error.text);
+  create.checked_sources = std::vector<std::string>{"q"};
+  refused(create, error.code, error.text);
+  ok(PutPermission{"/", "late", "^other$", "^t$", ""});
+  EXPECT_TRUE(ok(create).created);
+}
+
 TEST_F(Topics, ASettingWinsOverAPolicyWhichWinsOverTheDefault) {
   ok(CreateTopic{"/", "t", 2, {{}, 7000}});
   EXPECT_EQ(retention("t-1").max_age_ms, 7000u);
