@@ -3,6 +3,7 @@
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/names.h"
+#include "broker/catalog/topics/guarded_topics.h"
 #include "broker/catalog/topics/topic_editor.h"
 
 namespace warren::catalog {
@@ -36,6 +37,14 @@ Result<void> Catalog::run(const Bind& command, Applied& applied) {
   const auto* source = tables_.exchanges.find({command.vhost, command.source});
   if (source == nullptr) return std::unexpected(not_found_exchange(command.source, command.vhost));
   if (auto bindable = check_bindable(command, true); !bindable) return bindable;
+  // The first lookup saves ordinary bindings the cost of a snapshot.
+  const auto is_topic = [&](const std::string& name) {
+    return tables_.topics.by_name.find({command.vhost, name, true}) != nullptr &&
+           guarded_topic(Snapshot(tables_), command.vhost, name).has_value();
+  };
+  if ((command.expects_no_source_topic && is_topic(command.source)) ||
+      (command.expects_no_destination_topic && is_topic(command.destination)))
+    return std::unexpected(unchecked_route_error());
   auto binding = binding_of(command);
   const auto fields = header_fields(command.arguments);
   auto valid = source->bindings.check({target_of(*binding), binding->routing_key, fields});

@@ -111,6 +111,8 @@ struct Bind {
   // Imported with the binding: see BindingInfo. Encoded only in a command that is a Bind itself,
   // which then needs `hash_ids_level`.
   std::uint64_t hash_id = 0;
+  // As `expects_no_topic` in DeclareExchange, for each end. Also encoded only in a Bind itself.
+  bool expects_no_source_topic = false, expects_no_destination_topic = false;
 };
 struct Unbind : Bind {};
 struct SuperStreamPartition {

@@ -17,6 +17,8 @@ constexpr std::uint8_t authored_version = 2;
 constexpr std::uint8_t hash_id_version = 3;
 // Of a declaration with `expects_no_topic`.
 constexpr std::uint8_t no_topic_version = 4;
+// Of a Bind that expects no topic at an end. Its hash id and both flags follow its fields.
+constexpr std::uint8_t checked_bind_version = 5;
 
 using Reader = void (*)(ReadArchive&, Command&);
 
@@ -38,6 +40,14 @@ std::unexpected<Error> malformed(const char* what) {
 bool is_known(ReplyCode code) {
   return code == ReplyCode::internal_error ||
          std::string_view(name_of(code)) != name_of(ReplyCode::internal_error);
+}
+
+bool is_checked_bind(const Bind* bind) {
+  return bind != nullptr && (bind->expects_no_source_topic || bind->expects_no_destination_topic);
+}
+
+void checked_bind_fields(auto& archive, auto& bind) {
+  archive(bind.hash_id, bind.expects_no_source_topic, bind.expects_no_destination_topic);
 }
 
 bool has_no_topic_flag(const Command& command) {
@@ -67,10 +77,13 @@ std::string encode_command(const Command& command) {
   const auto* change = std::get_if<ChangeMqttSubscriptions>(&command);
   const bool has_author = change != nullptr && change->author;
   const auto* bind = std::get_if<Bind>(&command);
-  const bool has_hash_id = bind != nullptr && bind->hash_id != 0;
+  const bool is_checked = is_checked_bind(bind);
+  const bool has_hash_id = bind != nullptr && !is_checked && bind->hash_id != 0;
   ByteWriter out;
   if (has_no_topic_flag(command))
     out.u8(no_topic_version);
+  else if (is_checked)
+    out.u8(checked_bind_version);
   else
     out.u8(has_author ? authored_version : has_hash_id ? hash_id_version : version);
   out.u8(static_cast<std::uint8_t>(command.index()));
@@ -78,6 +91,7 @@ std::string encode_command(const Command& command) {
   if (has_author) archive(*change->author);
   if (has_hash_id) archive(bind->hash_id);
   std::visit([&](const auto& c) { archive(c); }, command);
+  if (is_checked) checked_bind_fields(archive, *bind);
   return out.take();
 }
 
@@ -85,7 +99,7 @@ Result<Command> decode_command(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t found_version = in.u8();
   const std::uint8_t kind = in.u8();
-  if (!in.ok() || found_version < version || found_version > no_topic_version ||
+  if (!in.ok() || found_version < version || found_version > checked_bind_version ||
       kind >= readers.size())
     return malformed("command");
   ReadArchive archive(in);
@@ -103,6 +117,11 @@ Result<Command> decode_command(std::string_view octets) {
     bind->hash_id = hash_id;
   else if (found_version == hash_id_version)
     return malformed("command");
+  if (found_version == checked_bind_version) {
+    auto* bind = std::get_if<Bind>(&command);
+    if (bind != nullptr) checked_bind_fields(archive, *bind);
+    if (!is_checked_bind(bind)) return malformed("command");
+  }
   if (found_version == no_topic_version && !set_no_topic_flag(command)) return malformed("command");
   if (!archive.ok() || !in.at_end()) return malformed("command");
   return command;

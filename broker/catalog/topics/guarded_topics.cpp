@@ -41,8 +41,7 @@ std::vector<Pattern> outsider_patterns(const Snapshot& catalog, const CreateTopi
 
 Error unchecked_route_error() {
   return {ReplyCode::precondition_failed,
-          "the topic was named as an alternate or dead-letter exchange while it was being created: "
-          "try again"};
+          "a route to or from the topic was declared while it was being created: try again"};
 }
 
 std::optional<std::string_view> name_before_number(std::string_view name) {

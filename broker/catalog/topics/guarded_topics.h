@@ -27,7 +27,7 @@ std::optional<Topic> guarded_topic(const Snapshot& catalog, std::string_view vho
 std::vector<Pattern> outsider_patterns(const Snapshot& catalog, const CreateTopic& topic);
 
 // The outcome of the later one of two commands that were checked without knowledge of each other:
-// a topic's creation, and a declaration that routes into it. Its sender must check again.
+// a topic's creation, and a declaration or binding that names it. Its sender must check again.
 Error unchecked_route_error();
 
 // For a name like that of a partition, such as `orders-2024`, the part before the number.

@@ -474,13 +474,18 @@ Result<void> Topology::bind(const Binding& binding, const Then<>& then) {
 }
 
 Result<void> Topology::try_bind(std::string_view call, const Binding& binding, const Then<>& then) {
-  const Result<catalog::Bind> command = check_binding(binding);
+  Result<catalog::Bind> command = check_binding(binding);
   if (!command) return std::unexpected(command.error());
   if (auto good = check_weight(catalog(), *command); !good) return good;
-  auto bound = [this, call, bind = *command,
+  command->expects_no_source_topic = may_become_topic(catalog(), vhost(), command->source);
+  command->expects_no_destination_topic =
+      binding.kind == catalog::DestinationKind::exchange &&
+      may_become_topic(catalog(), vhost(), command->destination);
+  auto bound = [this, call, binding, sent = *command,
                 then](const catalog::Outcome& outcome) -> Result<void> {
+    if (was_overtaken_by_topic(outcome)) return bind(binding, then);
     if (outcome.error) return std::unexpected(*outcome.error);
-    if (outcome.created) return give_history(call, bind, then);
+    if (outcome.created) return give_history(call, sent, then);
     then();
     return {};
   };

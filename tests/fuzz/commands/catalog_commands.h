@@ -61,6 +61,11 @@ class CatalogCommands {
     fill(command);
     if constexpr (requires { command.expects_no_topic; })
       command.expects_no_topic = !fuzz::Choices::is_compared_with_release() && draw_.one_in(2);
+    if constexpr (requires { command.expects_no_source_topic; }) {
+      const bool is_allowed = !fuzz::Choices::is_compared_with_release();
+      command.expects_no_source_topic = is_allowed && draw_.one_in(2);
+      command.expects_no_destination_topic = is_allowed && draw_.one_in(2);
+    }
     return command;
   }
 

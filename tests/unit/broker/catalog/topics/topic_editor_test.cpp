@@ -269,6 +269,24 @@ TEST_F(Topics, ACreationIsRefusedIfARoutesUserGotPermissionAfterItsCheck) {
   EXPECT_TRUE(ok(create).created);
 }
 
+TEST_F(Topics, ABindingIsRefusedIfAnEndBecameATopicAfterItsCheck) {
+  ok(RaiseLevel{guarded_topics_level});
+  const Error error = unchecked_route_error();
+  ok(exchange("e", "direct"));
+  ok(CreateTopic{"/", "t"});
+  for (const bool is_source : {false, true}) {
+    Bind command{"/", is_source ? "t" : "e", is_source ? "e" : "t", DestinationKind::exchange};
+    const auto decoded = [&] { return decode_command(encode_command(command)).value(); };
+    command.expects_no_source_topic = command.expects_no_destination_topic = true;
+    refused(decoded(), error.code, error.text);
+    command.expects_no_source_topic = !is_source;
+    command.expects_no_destination_topic = is_source;
+    EXPECT_TRUE(ok(decoded()).created);
+    command.hash_id = 7;
+    EXPECT_EQ(std::get<Bind>(decoded()).hash_id, 7u);
+  }
+}
+
 TEST_F(Topics, ASettingWinsOverAPolicyWhichWinsOverTheDefault) {
   ok(CreateTopic{"/", "t", 2, {{}, 7000}});
   EXPECT_EQ(retention("t-1").max_age_ms, 7000u);
