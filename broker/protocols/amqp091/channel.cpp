@@ -196,6 +196,7 @@ void Channel::abort() {
 void Channel::release(State next, std::function<void()> done) {
   state_ = next;
   take_backlog();
+  topology_.discard_unanswered_queues(client_);
   publishing_.close();
   service_channel_.close(answers_.output.is_open(), std::move(done));
 }

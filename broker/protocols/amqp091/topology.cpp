@@ -1,6 +1,11 @@
 #include "broker/protocols/amqp091/topology.h"
 
 #include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/service/topology/unanswered_declares.h"
 
 namespace warren::amqp091 {
 
@@ -49,12 +54,22 @@ Result<void> Topology::on(const amqp::QueueDeclare& method) {
                                         .auto_delete = method.auto_delete,
                                         .arguments = method.arguments,
                                         .wants_counts = !method.no_wait};
-  return topology().declare_queue(queue, [this, no_wait = method.no_wait](
+  const bool needs_answer = method.queue.empty() && !method.exclusive && !method.no_wait;
+  return topology().declare_queue(queue, [this, needs_answer, no_wait = method.no_wait](
                                              const service::DeclaredQueue& made) {
     last_declared_ = made.name;
+    if (needs_answer && made.created && !answers_.output.is_open())
+      unanswered_queues_.push_back(made.name);
     answers_.write(amqp::QueueDeclareOk{made.name, to_count(made.ready), to_count(made.consumers)},
                    no_wait);
   });
+}
+
+void Topology::discard_unanswered_queues(service::Client& client) {
+  service::Definitions& definitions = client.context().definitions();
+  for (const std::string& name : std::exchange(unanswered_queues_, {}))
+    if (const auto* queue = definitions.catalog()->queue(client.login().vhost(), name))
+      service::discard_unnamed_queue(definitions, *queue);
 }
 
 // Where name and key are empty, both stand for the queue that was declared last.
@@ -66,6 +81,8 @@ service::Binding Topology::queue_binding(const Method& method) const {
 }
 
 Result<void> Topology::on(const amqp::QueueBind& method) {
+  // A client can bind a queue without knowing its name, and the queue may then hold messages.
+  if (method.queue.empty()) std::erase(unanswered_queues_, last_declared_);
   return topology().bind(queue_binding(method),
                          answers_.later(amqp::QueueBindOk{}, method.no_wait));
 }

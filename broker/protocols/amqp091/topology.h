@@ -5,6 +5,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 #include "broker/protocols/amqp091/method_writer.h"
 #include "broker/service/channel.h"
 
@@ -29,6 +30,9 @@ class Topology {
   std::string queue_named(std::string_view given) const {
     return given.empty() ? last_declared_ : std::string(given);
   }
+  // Deletes the server-named queues that were answered after the socket was lost. Call it when the
+  // channel runs no more frames.
+  void discard_unanswered_queues(service::Client& client);
 
  private:
   service::Topology& topology() { return service_channel_.topology(); }
@@ -38,6 +42,7 @@ class Topology {
   const MethodWriter answers_;
   service::Channel& service_channel_;
   std::string last_declared_;
+  std::vector<std::string> unanswered_queues_;
 };
 
 }  // namespace warren::amqp091

@@ -190,6 +190,21 @@ class UnnamedQueues : public FrontendTest {
     for (int i = 0; i < 20; ++i)
       door_.run([] {});
   }
+  void lose_socket_before_answer(bool binds) {
+    Client client(port()), other(port());
+    client.open();
+    other.open();
+    door_.run([&] { door_.stall = true; });
+    declare(client);
+    if (binds) client.send(1, amqp::QueueBind{.exchange = "amq.fanout"});
+    client.open_channel(2);
+    client.close();
+    // These round trips let the reactor read the end of the first socket.
+    other.open_channel(2);
+    other.open_channel(3);
+    door_.run([&] { door_.unstall(); });
+    run_turns();
+  }
 };
 
 TEST_F(UnnamedQueues, AreDeletedIfTheDeclareTimedOut) {
@@ -213,6 +228,16 @@ TEST_F(UnnamedQueues, AreDeletedIfTheConnectionEndedBeforeTheAnswer) {
   door_.run([&] { door_.unstall(); });
   run_turns();
   EXPECT_EQ(queue_count(), 0u);
+}
+
+TEST_F(UnnamedQueues, AreDeletedIfTheSocketWasLostBeforeTheAnswer) {
+  lose_socket_before_answer(false);
+  EXPECT_EQ(queue_count(), 0u);
+}
+
+TEST_F(UnnamedQueues, AreKeptIfTheClientBoundThemWithoutTheName) {
+  lose_socket_before_answer(true);
+  EXPECT_EQ(queue_count(), 1u);
 }
 
 TEST_F(UnnamedQueues, AreKeptIfTheClientLearnedTheName) {
