@@ -294,17 +294,22 @@ class Shovel::Impl {
   }
 
   asio::awaitable<Outcome<>> transfer(TransferRequest request) {
-    set_running();
+    bool has_subscribed = false;
+    request.on_subscribed = [this, &has_subscribed] {
+      has_subscribed = true;
+      set_running();
+    };
     Outcome<TransferResult> result = co_await engine_.transfer(request);
     if (!result && cursor_.withdraw_start_after(result.error())) {
       request.arguments = cursor_.consumer_arguments();
       const Outcome<> connected = co_await connect();
-      running_ = connected.has_value();
+      running_ = running_ && connected.has_value();
       if (!connected) co_return connected;
       result = co_await engine_.transfer(std::move(request));
     }
     running_ = false;
-    const bool was_stalled = !reason_.empty() || engine_.destination_end().is_blocked();
+    const bool was_stalled =
+        has_subscribed && (!reason_.empty() || engine_.destination_end().is_blocked());
     // Streams are excluded, because they count no deliveries.
     if (!result && was_stalled && result.error().starts_with("the source"))
       lost_source_while_stalled_ = !definition_.source.exchange && cursor_.is_stream() == false;

@@ -101,6 +101,9 @@ struct TransferRequest {
   // Optional. Replaces the destination connection after it failed for the given reason. The engine
   // keeps the messages meanwhile, because requeueing them would count against their delivery limit.
   std::function<asio::awaitable<Outcome<>>(std::string)> reconnect;
+  // Optional. Called when the source has accepted the consumer. REQUIRES: an engine without a pool,
+  // and neither `has_demand` nor `by_get`.
+  std::function<void()> on_subscribed;
 };
 
 // `deferred`: TransferRequest::address returned false. `refused`: the destination still refused

@@ -42,6 +42,7 @@ asio::awaitable<Outcome<>> SourceFlow::start() {
   const Outcome<> started = co_await from_.subscribe(subscription(prefetch_));
   if (!started) co_return fault("the source: {}", started.error());
   status_.is_consuming = true;
+  if (request_.on_subscribed) request_.on_subscribed();
   co_return Outcome<>();
 }
 

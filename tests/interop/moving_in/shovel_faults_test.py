@@ -73,6 +73,21 @@ def await_attempts(node: Node, count: int) -> None:
     wait_until(lambda: connections() >= enough, timeout=60, what="the shovel to try again")
 
 
+def test_a_shovel_runs_only_once_its_source_accepts_it(here: Place, node: Node) -> None:
+    def starts() -> int:
+        return len(re.findall(r"locked-out.* is running", node.log.read_text()))
+
+    with here.channel() as channel:
+        channel.queue_declare("from", durable=True)
+        channel.basic_consume("from", lambda *_: None, exclusive=True)
+        put(here, "locked-out", dest_queue="to")
+        wait_until(lambda: "exclusive" in row(here, "terminated")["reason"], timeout=60)
+        await_attempts(node, 3)
+        assert starts() == 0
+    assert "reason" not in row(here, "running")
+    wait_until(starts, timeout=60, what="the log line")
+
+
 def test_a_local_shovel_forwards_the_user_id(here: Place) -> None:
     fill(here, "app", user_id="app")
     put(here, dest_queue="to", src_delete_after="queue-length")
