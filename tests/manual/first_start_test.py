@@ -1,14 +1,20 @@
 """A normal first start logs about ten lines: those that docs/monitor/logs.md shows."""
 
 import re
+import time
 
+import timing
 from machines import LIMIT_S, Machines
 from steps import DOCS
 from warren_cluster import wait_until
 
 MAX_LINES = 13
-# A busy machine can cause further elections and reconnections, which the nodes rightly log.
-ATTEMPTS = 5
+# A request or an election can time out in a start of this length, which the nodes rightly log.
+SLOW_START_S = 2
+DELAYS = re.compile(
+    "> waiting |not ready for clients yet|bootstrap request: no answer|joining the cluster through|"
+    "have no majority|the new leader is|routing lease|; reconnecting|does not respond|disk responds"
+)
 LAST_LINES = ("ready for clients: ", "cluster.secret is now enforced")
 
 
@@ -24,6 +30,10 @@ def logs_of_a_first_start(folder):
         hosts.close()
 
 
+def without_delays(log):
+    return "\n".join(line for line in log.splitlines() if not DELAYS.search(line))
+
+
 def is_quiet(log):
     lines = log.splitlines()
     return len(lines) <= MAX_LINES and all("[info]" in line for line in lines)
@@ -36,11 +46,10 @@ def messages(log):
 
 
 def test_a_first_start_logs_about_ten_lines(tmp_path):
-    for attempt in range(ATTEMPTS):
-        logs = logs_of_a_first_start(tmp_path / str(attempt))
-        if all(map(is_quiet, logs)):
-            break
-    assert all(map(is_quiet, logs)), "\n".join(logs)
+    began = time.monotonic()
+    logs = logs_of_a_first_start(tmp_path)
+    is_slow = timing.may_have_passed(SLOW_START_S, began)
+    assert all(is_quiet(without_delays(log) if is_slow else log) for log in logs), "\n".join(logs)
     section = (DOCS / "monitor/logs.md").read_text().split("## A normal start")[1]
     shown = messages(section.split("```")[1])
     assert shown and shown <= messages(logs[0])
