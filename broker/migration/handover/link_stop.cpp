@@ -104,19 +104,6 @@ Outcome<bool> LinkStop::recover(const json::value& limits) const {
   return true;
 }
 
-Outcome<bool> LinkStop::can_identify_links() const {
-  const Outcome<json::value> links = get_if_present(side_.api, links_path_);
-  if (!links) return std::unexpected(links.error());
-  if (!links->is_null()) return true;
-  const Outcome<bool> shovels = has_shovels();
-  if (!shovels) return shovels;
-  const auto connections = list_connections(side_.api);
-  if (!connections) return std::unexpected(connections.error());
-  return !*shovels || std::ranges::none_of(*connections, [this](const ListedConnection& one) {
-    return one.is_internal && one.vhost == vhost_ && one.label.empty();
-  });
-}
-
 Outcome<> LinkStop::remove(const json::array& upstreams) const {
   for (const json::value& row : upstreams) {
     if (side_.inventory.is_rabbitmq()) {
@@ -164,6 +151,11 @@ Outcome<> LinkStop::disconnect(const json::array& upstreams) const {
 Outcome<bool> LinkStop::close_connections(const json::array& upstreams, bool spares_unknown) const {
   const Outcome<json::value> links = get_if_present(side_.api, links_path_);
   if (!links) return std::unexpected(links.error());
+  if (links->is_null())
+    return fault(
+        "the {} does not list its links. Enable its plugin rabbitmq_federation_management, and run "
+        "the command again",
+        role_);
   const auto connections = list_connections(side_.api);
   if (!connections) return std::unexpected(connections.error());
   const auto label_of = [](const std::string& upstream) {
@@ -175,7 +167,7 @@ Outcome<bool> LinkStop::close_connections(const json::array& upstreams, bool spa
     });
   };
   // A link names its connection only when it has started.
-  bool found = false, may_be_starting = links->is_null();
+  bool found = false, may_be_starting = false;
   std::map<std::string, std::string> labels;
   for (const json::value& link : items_of(*links)) {
     const std::string label = label_of(text_at(link, "upstream"));

@@ -47,8 +47,6 @@ class LinkStop {
                 const json::value& limits) const;
   // Restores `limits` if max-connections is still 0. Returns whether it did.
   Outcome<bool> recover(const json::value& limits) const;
-  // False if run() could not tell the connections of links from those of shovels.
-  Outcome<bool> can_identify_links() const;
 
  private:
   Outcome<> remove(const json::array& upstreams) const;

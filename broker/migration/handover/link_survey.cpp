@@ -64,11 +64,6 @@ Outcome<std::string> vhost_obstacle(const HandoverContext& context, const std::s
           title_of("policies", policy));
   }
   if (!has_exchange_links) return "";
-  const Outcome<bool> can_stop = LinkStop(context, context.source, vhost).can_identify_links();
-  if (!can_stop) return std::unexpected(can_stop.error());
-  if (!*can_stop)
-    return "the source does not show which connections belong to links and which to shovels. "
-           "Enable its plugin rabbitmq_federation_management, and run the command again";
   const std::string name = text_at(context.source.inventory.overview, "cluster_name");
   const Outcome<json::value> own_name = api.get("cluster-name");
   if (!own_name) return std::unexpected(own_name.error());
@@ -136,6 +131,11 @@ Outcome<LinkSurvey> LinkSurvey::of(const HandoverContext& context, const std::st
       if (is_connected_link(link)) survey.links.push_back(link);
     }
   }
+  if (survey.has_exchange_links && links->is_null())
+    survey.leave_all(
+        "the source does not show whether a link is connected, and stopping a connected link would "
+        "delete its backlog. Enable its plugin rabbitmq_federation_management, and run the command "
+        "again");
   if (survey.upstreams.empty()) return survey;
   const Outcome<std::string> why = vhost_obstacle(
       context, vhost, is_imported ? policies : json::array(), survey.has_exchange_links);

@@ -23,7 +23,7 @@ class LinkHandover : public testing::Test {
       return Response{200, json::object{{"value", json::object{{"max-connections", limit}}}}};
     if (call == "GET /parameters/federation-upstream/v/u")
       return Response{has_upstream ? 200u : 404u, upstream};
-    if (call == "GET /parameters/shovel") return Response{200, parsed("[{}]")};
+    if (call == "GET /parameters/shovel") return Response{200, parsed(has_shovel ? "[{}]" : "[]")};
     if (call == "GET /shovels" || (call == "GET /federation-links/v" && !lists_links))
       return Response{404, nullptr};
     if (call == "GET /parameters") {
@@ -35,7 +35,8 @@ class LinkHandover : public testing::Test {
                                     {"local_connection", is_connected ? "<1>" : ""},
                                     {"status", is_connected ? "running" : "error"}});
     } else if (call.starts_with("GET /connections")) {
-      rows.push_back(json::object{{"vhost", "v"}, {"user", "none"}, {"name", "<shovel>"}});
+      if (has_shovel)
+        rows.push_back(json::object{{"vhost", "v"}, {"user", "none"}, {"name", "<shovel>"}});
       if (is_connected)
         rows.push_back(json::object{{"vhost", "v"}, {"user", "none"}, {"name", "<1>"}});
     } else if (call.starts_with("DELETE /connections/")) {
@@ -130,7 +131,7 @@ class LinkHandover : public testing::Test {
                                             {"/api/cluster-name", parsed(R"({"name": "new"})")}};
   std::int64_t limit = 50;
   bool has_upstream = true, can_connect = true, is_connected = false, has_backlog = true;
-  bool can_start = true, lists_links = true;
+  bool can_start = true, lists_links = true, has_shovel = true;
   int lost_response = 0;  // the request with this number takes effect, but fails
   json::value other_links = json::array();
   const std::string undo = R"(rabbitmqctl set_vhost_limits -p 'v' '{"max-connections":50}')";
@@ -192,7 +193,22 @@ TEST_F(LinkHandover, IsPlannedWithoutAChangeBeforeAnyImport) {
 
 TEST_F(LinkHandover, ClosesNoConnectionThatMayBeAShovels) {
   lists_links = false;
-  expect_left_at_source("which to shovels");
+  expect_left_at_source("rabbitmq_federation_management");
+}
+
+TEST_F(LinkHandover, StopsNoExchangeLinkThatTheSourceDoesNotList) {
+  lists_links = has_shovel = false;
+  expect_left_at_source("would delete its backlog");
+}
+
+TEST_F(LinkHandover, IsNotResumedWhileTheSourceDoesNotListItsLinks) {
+  ASSERT_FALSE(migrate(2));
+  lists_links = has_shovel = false;
+  const Outcome<> resumed = migrate();
+  ASSERT_FALSE(resumed);
+  EXPECT_TRUE(resumed.error().contains("rabbitmq_federation_management")) << resumed.error();
+  EXPECT_TRUE(has_upstream && has_backlog);
+  EXPECT_EQ(limit, 50);
 }
 
 TEST_F(LinkHandover, StartsNoLinkThatTheSourceIsNotRunning) {
