@@ -21,7 +21,8 @@ struct LedgerRow {
   std::optional<std::uint64_t> at_source;  // its last count, less what has been taken since
   // These messages were read over only one protocol.
   std::uint64_t at_last_delivery = 0, from_auto_delete = 0;
-  bool may_be_confused = false;  // the two reads of a message may have been of different ones
+  bool may_be_confused = false;   // the two reads of a message may have been of different ones
+  bool may_be_reordered = false;  // see ReadPlanner::is_ambiguous()
   bool is_stream = false, may_expire = false;
   bool is_verified = false;  // the last check has found nothing left
   // Consumers, an expiry, a length limit or its deletion may have removed requeued messages.

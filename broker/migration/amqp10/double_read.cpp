@@ -68,7 +68,7 @@ boost::asio::awaitable<Outcome<shovel::TransferResult>> transfer_in_both_views(
     co_return fault(
         "its redelivered messages differ only in parts that one protocol hides, so two reads could "
         "confuse them. Raise --window above their number, or name their publishers' protocol with "
-        "--read-as. This attempt may have changed their order");
+        "--read-as");
   if (job.planner.is_stuck() && !has_consumers) co_return std::unexpected(last_failure);
   co_return shovel::TransferResult::done;
 }

@@ -40,6 +40,11 @@ void report_row(Components& parts, const Queue& queue, const LedgerRow& row) {
     parts.report_degraded(name_of(queue) +
                           ": its order changed between two reads, so messages that are otherwise "
                           "equal may have each other's nested headers or AMQP 1.0 properties");
+  if (row.may_be_reordered)
+    parts.report_degraded(
+        name_of(queue) +
+        ": this run may have changed the order of its redelivered messages at the source. A later "
+        "run moves them in the new order, and does not report that again");
   if (row.is_verified && row.waiting > 0)
     parts.report_omission(
         fmt::format("{} was deleted or has expired at the source, where it last had {} messages",

@@ -201,6 +201,7 @@ asio::awaitable<Outcome<TransferResult>> TaskRunner::read_twice(Worker& worker, 
   if (!task.is_probe()) first = planner.preview_protocol();
   state_.row_of(queue).at_last_delivery += planner.at_last_delivery();
   state_.row_of(queue).may_be_confused |= planner.may_have_confused();
+  state_.row_of(queue).may_be_reordered |= planner.is_ambiguous();
   co_return result;
 }
 

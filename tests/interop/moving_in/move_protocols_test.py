@@ -247,6 +247,23 @@ def test_requeued_messages_keep_their_order_and_their_mark(places: Places) -> No
         assert kind == "quorum" or {one.properties.headers is None for one in got} == {True}
 
 
+def test_a_refused_read_reports_that_it_may_have_changed_the_order(places: Places) -> None:
+    old, new, _ = places
+    with old.channel() as channel:
+        channel.confirm_delivery()
+        channel.queue_declare("alike", durable=True, arguments={"x-queue-type": "quorum"})
+        for number in range(10):
+            channel.basic_publish("", "alike", b"same",
+                                  pika.BasicProperties(headers={"nested": {"n": number}}))
+        assert len(list(itertools.islice(channel.consume("alike"), 10))) == 10
+    wait_until(lambda: old.count("alike") == 10, what="the requeue")
+    said = move(old, new, "--window", "4", status=65)
+    assert "Raise --window" in said and new.count("alike") == 0
+    move(old, new)
+    assert new.count("alike") == 10
+    assert "A later run moves them in the new order" in said
+
+
 def test_dead_letters_keep_their_order_and_their_inherited_counts(places: Places) -> None:
     """The poison message shows more deliveries than its present queue allows."""
     old, new, _ = places
