@@ -5,6 +5,7 @@
 #include "broker/migration/broker_inventory.h"
 #include "broker/migration/clients.h"
 #include "broker/migration/migration_user.h"
+#include "broker/migration/mqtt/mqtt_losses.h"
 #include "broker/migration/mqtt/retained_copy.h"
 #include "broker/migration/nack_default.h"
 #include "broker/migration/phases/components.h"
@@ -37,6 +38,8 @@ class Migration {
         !loaded)
       return std::unexpected(loaded.error());
     open_ledger();
+    if (const auto loss = unlisted_retained_loss(parts_.plan, parts_.source, parts_.destination))
+      parts_.report_degraded(*loss);
     Outcome<> done = prepare(direct_enqueue);
     if (done && !parts_.definition_sync.all_vhosts_live()) done = fill();
     if (done && !parts_.definition_sync.all_vhosts_live() && !parts_.transfer.is_stopped())
@@ -47,6 +50,8 @@ class Migration {
     if (done && !parts_.transfer.is_stopped() && parts_.plan.waits) done = final_checks();
     parts_.transfer.finish();
     if (done && !parts_.transfer.is_stopped()) done = clean_up();
+    for (const std::string& loss : will_losses_)
+      parts_.report_degraded(loss);
     return summarize(parts_, done);
   }
 
@@ -208,10 +213,21 @@ class Migration {
     }
   }
 
+  // Call before the final check of the queues, which then finds the wills that were published.
+  void find_delayed_wills() {
+    will_losses_.clear();
+    for (const std::string& vhost : parts_.definition_sync.vhosts())
+      if (const auto loss = delayed_will_loss(parts_.plan, parts_.source, vhost))
+        will_losses_.push_back(*loss);
+  }
+
   // Transfers the queues that waited for their bindings, and whatever arrived since an earlier run.
   Outcome<> catch_up() {
     // With --no-wait this check is the final one, and clients may have been active until now.
-    if (!parts_.plan.waits) rounds_.on_source_in_use();
+    if (!parts_.plan.waits) {
+      find_delayed_wills();
+      rounds_.on_source_in_use();
+    }
     const Outcome<RoundResult> last =
         rounds_.verify(parts_.plan.waits ? Verify::nothing_ready : Verify::nothing_left);
     if (!last) return without_value(last);
@@ -292,6 +308,7 @@ class Migration {
     parts_.transfer.begin_cutover();
     while (parts_.plan.waits && !parts_.transfer.is_stopped()) {
       if (auto quiet = await_idle_source(); !quiet || parts_.transfer.is_stopped()) return quiet;
+      find_delayed_wills();
       const std::uint64_t moved = parts_.transfer.progress().moved;
       const Outcome<RoundResult> last = rounds_.verify(Verify::nothing_left);
       if (!last) return without_value(last);
@@ -338,6 +355,7 @@ class Migration {
   Components parts_;
   SourceDefinitions definitions_{parts_};
   Rounds rounds_{parts_, definitions_};
+  std::vector<std::string> will_losses_;
   bool has_caught_up_ = false;
 };
 
@@ -345,14 +363,9 @@ void warn_about_mqtt(const Plan& plan, const BrokerInventory& source,
                      const BrokerInventory& destination) {
   if (plan.mqtt.port == 0 && !source.serves_mqtt(plan.source)) return;
   if (destination.is_rabbitmq())
-    return plan.warn(
+    plan.warn(
         "retained MQTT messages are not migrated to RabbitMQ: publish them again. Waiting MQTT 5 "
         "messages lose the Payload Format Indicator and repeated User Properties");
-  if (!source.is_rabbitmq() || !plan.retained_topics.empty() || plan.mqtt.port == 0) return;
-  plan.warn(
-      "RabbitMQ cannot list its retained MQTT messages. Only those are migrated whose "
-      "topic has a subscription without wildcards, or a message in a session: name "
-      "the other topics with --retained-topics");
 }
 
 Outcome<Completion> plan_and_run(Plan& plan, const BrokerInventory& source,

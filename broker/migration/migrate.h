@@ -26,6 +26,7 @@ struct Plan {
   Uri mqtt;  // of the source. Without a port, the one that its API lists is used.
   std::uint16_t stream_port = 0;  // of RabbitMQ's stream protocol; 0 for the one that it lists
   std::vector<std::string> retained_topics;  // besides those that the migration finds
+  bool has_topics_file = false;              // the operator has named all those topics, or none
   bool waits = true;                         // wait until the source has no clients
   std::chrono::seconds reconnect_grace{0};   // how long the source must be without clients
   bool is_dry_run = false;

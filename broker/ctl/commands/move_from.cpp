@@ -233,6 +233,7 @@ Outcome<migration::Plan> plan_of(const Options& options, std::chrono::seconds gr
                          .mqtt = *mqtt,
                          .stream_port = static_cast<std::uint16_t>(stream_port),
                          .retained_topics = *std::move(topics),
+                         .has_topics_file = options.value("--retained-topics").has_value(),
                          .waits = !options.has("--no-wait"),
                          .reconnect_grace = grace,
                          .is_dry_run = options.has("--dry-run"),

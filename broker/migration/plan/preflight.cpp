@@ -14,6 +14,7 @@
 #include "broker/migration/handover/broker_probe.h"
 #include "broker/migration/handover/handover.h"
 #include "broker/migration/loss_check.h"
+#include "broker/migration/mqtt/mqtt_losses.h"
 #include "broker/migration/mqtt/retained_copy.h"
 #include "broker/migration/saved/saved_markers.h"
 #include "broker/migration/transfer/transfer_state.h"
@@ -343,6 +344,10 @@ class PreflightCheck {
       add_degradation(
           "Retained MQTT messages stay at the source, which has no suitable MQTT listener: give "
           "its address with --mqtt.");
+    if (const auto loss = unlisted_retained_loss(plan_, source_, destination_))
+      add_degradation(*loss + ".");
+    for (const std::string& vhost : vhosts_)
+      if (const auto loss = delayed_will_loss(plan_, source_, vhost)) add_degradation(*loss + ".");
     if (has_streams_ && destination_.is_rabbitmq())
       add_degradation("The records of streams get new offsets and times.");
     else if (has_streams_ && source_.is_rabbitmq() && plan_.stream_port == 0 &&

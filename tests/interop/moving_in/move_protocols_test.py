@@ -54,8 +54,9 @@ def places(rabbit: RabbitMQ, node: Node, request: pytest.FixtureRequest) -> Iter
         place.api.do("DELETE", f"vhosts/{place.vhost}")
 
 
-def move(source: Place, destination: Place, *options: str, status: int = 0) -> str:
-    with Mover(source, destination, "--no-wait", *options) as mover:
+def move(source: Place, destination: Place, *options: str, status: int = 0,
+         topics: tuple[str, ...] = ("--retained-topics", "/dev/null")) -> str:
+    with Mover(source, destination, "--no-wait", *topics, *options) as mover:
         assert mover.end() == status, mover.output
     return mover.output
 
@@ -377,7 +378,7 @@ def test_a_delayed_will_is_published_only_if_its_device_stays_away(places: Place
         drop(client_id, 600)
     with device(old) as publisher:
         publisher.publish("commands", b"waiting")
-    with old.channel(), Mover(old, new) as mover:
+    with old.channel(), Mover(old, new, "--retained-topics", "/dev/null") as mover:
         mover.says(TURN, 40)
         assert [new.count(queue(name)) for name in ("to-warren", "to-rabbitmq", "away")] == [1] * 3
         with device(new, "to-warren"), device(old, "to-rabbitmq"):
@@ -405,7 +406,7 @@ def retained(place: Place, topic: str) -> Any:
 
 def test_retained_messages_move_where_their_topics_are_known(places: Places,
                                                             tmp_path: pathlib.Path) -> None:
-    old, new, empty = places
+    old, new, _ = places
     large = bytes(range(256)) * 6000
     with device(old) as publisher:
         for topic in ("subscribed", "changed", "deleted", "newer", "v1.2/named", "unknown"):
@@ -414,7 +415,6 @@ def test_retained_messages_move_where_their_topics_are_known(places: Places,
         with device(old, "sleeper") as peer:
             peer.subscribe("subscribed", "changed", "deleted", "newer", "wild/+", retain_handling=2)
         publisher.publish("wild/queued", b"queued", retain=True)
-    assert "RabbitMQ cannot list its retained" in move(empty, new)
     (tmp_path / "topics").write_text("v1.2/named\nlarge\nabsent\n")
     options = ("--grace", "0", "--retained-topics", str(tmp_path / "topics"))
     with contextlib.ExitStack() as client:
@@ -443,6 +443,28 @@ def test_retained_messages_move_where_their_topics_are_known(places: Places,
         assert "the source lists 6 that port" in move(
             new, further, "--mqtt", f"mqtt://{wrong_broker}", status=65)
         assert "Copied 6 retained" in move(new, further)
+
+
+def test_unlisted_retained_topics_are_a_degraded_result(places: Places) -> None:
+    old, new, _ = places
+    warning = "RabbitMQ cannot list its retained"
+    assert warning in move(old, new, "--allow-degraded", topics=())
+    assert warning in move(old, new, status=65, topics=())
+    assert warning in move(old, new, "--dry-run", status=65, topics=())
+
+
+def test_delayed_wills_of_warren_are_a_degraded_result(places: Places) -> None:
+    rabbit, warren, _ = places
+    with device(warren.make(), "away", will=Will("gone", properties={"will_delay": 600})):
+        pass
+    offline = f"warren/mqtt-sessions/{warren.vhost}?state=offline&columns=has_will"
+    wait_until(lambda: warren.api.get(offline) == [{"has_will": True}], what="the delayed will")
+    warning = f"1 delayed MQTT wills in vhost '{warren.vhost}' stay at the source"
+    assert warning in move(warren, rabbit, status=65)
+    assert warning in move(warren, rabbit, "--dry-run", status=65)
+    with Mover(warren, rabbit, "--grace", "0", "--allow-degraded") as mover:
+        mover.succeeds()
+    assert warning in mover.output
 
 
 def test_retained_messages_without_a_listener_are_a_degraded_result(places: Places) -> None:
