@@ -253,15 +253,16 @@ def test_a_refused_read_reports_that_it_may_have_changed_the_order(places: Place
     with old.channel() as channel:
         channel.confirm_delivery()
         channel.queue_declare("alike", durable=True, arguments={"x-queue-type": "quorum"})
-        for number in range(10):
+        for number in range(13):  # The last three hide where the requeued ones end.
             channel.basic_publish("", "alike", b"same",
                                   pika.BasicProperties(headers={"nested": {"n": number}}))
+        channel.basic_qos(prefetch_count=10)
         assert len(list(itertools.islice(channel.consume("alike"), 10))) == 10
-    wait_until(lambda: old.count("alike") == 10, what="the requeue")
+    wait_until(lambda: old.count("alike") == 13, what="the requeue")
     said = move(old, new, "--window", "4", status=65)
     assert "Raise --window" in said and new.count("alike") == 0
     move(old, new)
-    assert new.count("alike") == 10
+    assert new.count("alike") == 13
     assert "A later run moves them in the new order" in said
 
 
