@@ -34,6 +34,8 @@ jobs:
           key: ccache-tests-${{ github.sha }}
           restore-keys: ccache-tests-
       - run: .devcontainer/run --privileged tests/run ${{ matrix.shard }}
+        env:
+          DEBEMAIL: ${{ vars.DEBEMAIL || format('{0}@users.noreply.github.com', github.actor) }}
       - uses: actions/upload-artifact@v4
         with:
           name: passed-${{ matrix.shard }}
