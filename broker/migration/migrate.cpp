@@ -214,10 +214,10 @@ class Migration {
   }
 
   // Call before the final check of the queues, which then finds the wills that were published.
-  void find_delayed_wills() {
+  void find_delayed_wills(WillsOf clients) {
     will_losses_.clear();
     for (const std::string& vhost : parts_.definition_sync.vhosts())
-      if (const auto loss = delayed_will_loss(parts_.plan, parts_.source, vhost))
+      if (const auto loss = delayed_will_loss(parts_.plan, parts_.source, vhost, clients))
         will_losses_.push_back(*loss);
   }
 
@@ -225,7 +225,7 @@ class Migration {
   Outcome<> catch_up() {
     // With --no-wait this check is the final one, and clients may have been active until now.
     if (!parts_.plan.waits) {
-      find_delayed_wills();
+      find_delayed_wills(WillsOf::offline_clients);
       rounds_.on_source_in_use();
     }
     const Outcome<RoundResult> last =
@@ -308,7 +308,7 @@ class Migration {
     parts_.transfer.begin_cutover();
     while (parts_.plan.waits && !parts_.transfer.is_stopped()) {
       if (auto quiet = await_idle_source(); !quiet || parts_.transfer.is_stopped()) return quiet;
-      find_delayed_wills();
+      find_delayed_wills(WillsOf::all_clients);
       const std::uint64_t moved = parts_.transfer.progress().moved;
       const Outcome<RoundResult> last = rounds_.verify(Verify::nothing_left);
       if (!last) return without_value(last);

@@ -17,10 +17,11 @@ std::optional<std::string> unlisted_retained_loss(const Plan& plan, const Broker
 }
 
 std::optional<std::string> delayed_will_loss(const Plan& plan, const BrokerInventory& source,
-                                             const std::string& vhost) {
+                                             const std::string& vhost, WillsOf clients) {
   if (source.is_rabbitmq() || !source.serves_mqtt(plan.source)) return std::nullopt;
-  const Outcome<json::value> sessions = plan.source.get(
-      fmt::format("warren/mqtt-sessions/{}?state=offline&columns=has_will", escaped(vhost)));
+  const Outcome<json::value> sessions =
+      plan.source.get(fmt::format("warren/mqtt-sessions/{}?columns=has_will{}", escaped(vhost),
+                                  clients == WillsOf::offline_clients ? "&state=offline" : ""));
   if (!sessions)
     return fmt::format("MQTT wills in vhost '{}' cannot be listed, and are not migrated: {}", vhost,
                        sessions.error());

@@ -14,8 +14,11 @@ namespace warren::migration {
 std::optional<std::string> unlisted_retained_loss(const Plan& plan, const BrokerInventory& source,
                                                   const BrokerInventory& destination);
 
+// The final check counts all wills, because a client may disconnect before the clients are counted.
+enum class WillsOf { offline_clients, all_clients };
+
 // Warren keeps a delayed will in its session's record, which is not migrated.
 std::optional<std::string> delayed_will_loss(const Plan& plan, const BrokerInventory& source,
-                                             const std::string& vhost);
+                                             const std::string& vhost, WillsOf clients);
 
 }  // namespace warren::migration

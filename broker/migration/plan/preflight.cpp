@@ -347,7 +347,8 @@ class PreflightCheck {
     if (const auto loss = unlisted_retained_loss(plan_, source_, destination_))
       add_degradation(*loss + ".");
     for (const std::string& vhost : vhosts_)
-      if (const auto loss = delayed_will_loss(plan_, source_, vhost)) add_degradation(*loss + ".");
+      if (const auto loss = delayed_will_loss(plan_, source_, vhost, WillsOf::offline_clients))
+        add_degradation(*loss + ".");
     if (has_streams_ && destination_.is_rabbitmq())
       add_degradation("The records of streams get new offsets and times.");
     else if (has_streams_ && source_.is_rabbitmq() && plan_.stream_port == 0 &&
