@@ -47,13 +47,16 @@ def publish(topic: str, node: Endpoint, ledger: Ledger) -> Steps:
 
 
 def consume(node: Endpoint, ledger: Ledger) -> Steps:
-    with member(node, ledger.name, CLASSIC) as consumer:
+    # When librdkafka closes, it discards the records that were not polled, but by default it stores
+    # the offset of a transaction marker behind them. The next member would skip those records.
+    with member(node, ledger.name, CLASSIC | {"enable.auto.offset.store": False}) as consumer:
         consumer.subscribe([ledger.name])
         while True:
             record: Any = consumer.poll(1)
             if record is not None:
                 assert not record.error(), record.error()
                 ledger.receive(record.value(), (record.partition(), record.offset()))
+                consumer.store_offsets(record)
             yield record is not None
 
 
