@@ -78,7 +78,9 @@ def copy(transactional_id: str, node: Endpoint) -> Steps:
         records[:] = [one for one in records if one.partition() not in revoked]
 
     records: list[Any] = []
-    producer = Producer(settings(node) | {"transactional.id": transactional_id})
+    # The idle limit ends a hang of librdkafka: see docs/develop/kafka-transactions.md.
+    producer = Producer(settings(node) | {"transactional.id": transactional_id,
+                                          "connections.max.idle.ms": 20_000})
     producer.init_transactions(CLIENT_TIMEOUT_S)
     with member(node, SOURCE,
                 {"group.protocol": "consumer", "enable.auto.commit": False}) as consumer:
