@@ -27,8 +27,9 @@ std::uint64_t MemoryPressure::critical_bytes(std::uint64_t watermark) const {
 MemoryPressure::Verdict MemoryPressure::update(BootTime now, Usage usage) {
   const std::uint64_t critical = critical_bytes(usage.watermark);
   const std::uint64_t margin = available_bytes_ - critical;
-  const std::uint64_t relieved = critical - margin / 16, urgent = critical + margin / 5 * 2;
-  const std::uint64_t refusing = critical + margin / 4, admitting = refusing - margin / 16;
+  // The rest of the margin is for the program's code, and for growth until a busy reactor evicts.
+  const std::uint64_t relieved = critical - margin / 16, urgent = critical + margin / 4;
+  const std::uint64_t refusing = critical + margin / 8, admitting = refusing - margin / 16;
   const auto track = [now](std::optional<BootTime>& since, bool is_above) {
     since = is_above ? std::optional(since.value_or(now)) : std::nullopt;
   };

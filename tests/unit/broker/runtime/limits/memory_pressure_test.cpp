@@ -17,24 +17,24 @@ class MemoryPressureOf512MiB : public ::testing::Test {
 
 TEST_F(MemoryPressureOf512MiB, ClosesConnectionsOnlyIfAPeakLasts) {
   EXPECT_FALSE(at(Milliseconds(0), 384).is_critical);
-  EXPECT_TRUE(at(Milliseconds(10), 417).refuses_clients);
-  EXPECT_EQ(at(Milliseconds(5000), 430).excess_bytes, 0u);
-  EXPECT_EQ(at(Milliseconds(5010), 412).excess_bytes, 4u << 20);
+  EXPECT_TRUE(at(Milliseconds(10), 401).refuses_clients);
+  EXPECT_EQ(at(Milliseconds(5000), 416).excess_bytes, 0u);
+  EXPECT_EQ(at(Milliseconds(5010), 396).excess_bytes, 4u << 20);
   EXPECT_FALSE(at(Milliseconds(5020), 376).is_critical);
-  EXPECT_EQ(at(Milliseconds(5030), 430).excess_bytes, 0u);
+  EXPECT_EQ(at(Milliseconds(5030), 416).excess_bytes, 0u);
 }
 
 TEST_F(MemoryPressureOf512MiB, ANodeThatStaysSlightlyCriticalServesItsConsumers) {
   EXPECT_TRUE(at(Milliseconds(0), 385).is_critical);
-  const MemoryPressure::Verdict later = at(Milliseconds(60'000), 416);
+  const MemoryPressure::Verdict later = at(Milliseconds(60'000), 400);
   EXPECT_FALSE(later.refuses_clients);
   EXPECT_EQ(later.excess_bytes, 0u);
 }
 
 TEST_F(MemoryPressureOf512MiB, NearTheLimitTheLargestConnectionsGoAtOnceAndSmallOnesNever) {
-  EXPECT_EQ(at(Milliseconds(0), 440).least_bytes, 16u << 20);
-  EXPECT_EQ(at(Milliseconds(40), 440).least_bytes, 4u << 20);
-  EXPECT_EQ(at(Milliseconds(60'000), 440).least_bytes, 64u << 10);
+  EXPECT_EQ(at(Milliseconds(0), 417).least_bytes, 16u << 20);
+  EXPECT_EQ(at(Milliseconds(40), 417).least_bytes, 4u << 20);
+  EXPECT_EQ(at(Milliseconds(60'000), 417).least_bytes, 64u << 10);
 }
 
 TEST_F(MemoryPressureOf512MiB, AHighWatermarkStillComesFirst) {
