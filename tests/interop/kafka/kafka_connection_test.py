@@ -103,8 +103,9 @@ def test_a_real_client_logs_in_to_the_vhost_in_its_user_name(cluster, api, user)
     assert client.list_topics(timeout=timing.HANG_S).topics == {}
     row = wait_until(lambda: [row for row in connections_of(api, user) if row["vhost"] == user])[0]
     assert (row["protocol"], row["user"], row["auth_mechanism"]) == ("Kafka", user, "PLAIN")
-    assert [user, "confluent-kafka-python"] in [line.split() for line in cluster.ctl(
-        2, "-q", "list_kafka_connections", "client_id", "software_name").splitlines()]
+    # That row may be the bootstrap connection, which librdkafka closes before it opens another.
+    wait_until(lambda: [user, "confluent-kafka-python"] in [line.split() for line in cluster.ctl(
+        2, "-q", "list_kafka_connections", "client_id", "software_name").splitlines()])
 
 
 def test_an_unknown_mechanism_is_refused_with_those_that_work(peer):
