@@ -82,7 +82,8 @@ def test_a_group_is_saved_given_up_and_restored(fleet, tmp_path):
     wait_until(lambda: f"{three.name} does not answer" in one.ctl("give_up_group", 1, "fleet",
                                                                   code=65))
     restart_until([three], SUSPENDED, times=2)
-    assert "nothing was changed" in one.ctl("give_up_group", 1, typed="no\n", code=65)
+    wait_until(lambda: "nothing was changed" in one.ctl("give_up_group", 1, typed="no\n", code=65),
+               what="a connection to the restarted node")
     assert "'q1' in vhost '/'" in one.ctl("give_up_group", 1, typed="fleet\n")
     outsider.says("it is registering again")  # it would otherwise resend the failing message
     del connection
