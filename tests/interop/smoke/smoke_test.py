@@ -12,6 +12,7 @@ import pytest
 import rstream
 from confluent_kafka.admin import AdminClient, NewTopic
 from kafka_cluster import KafkaCluster
+from stream_peer import StreamPeer
 from timing import HANG_S
 from topic_clients import PROTOCOLS, Message
 from warren_cluster import wait_until
@@ -72,6 +73,14 @@ async def read_with_rstream(address: tuple[str, int], count: int) -> list[bytes]
         return [await bodies.get() for _ in range(count)]
 
 
+def await_live_replicas(cluster: KafkaCluster, address: tuple[str, int]) -> None:
+    """rstream reads from a random replica. A killed node is listed until it is declared dead."""
+    live = {cluster.stream_address(node)[1] for node in (1, 2, 3) if cluster.lives(node)}
+    with StreamPeer(address).log_in() as peer:
+        wait_until(lambda: {port for _, port in peer.metadata(STREAM)[STREAM].replicas} <= live,
+                   what="metadata without the killed node")
+
+
 def use_every_protocol(cluster: KafkaCluster, nodes: list[int], key: str,
                        earlier: list[bytes]) -> list[bytes]:
     """Returns the messages that it added to the stream, behind the `earlier` ones."""
@@ -82,6 +91,7 @@ def use_every_protocol(cluster: KafkaCluster, nodes: list[int], key: str,
     asyncio.run(publish_with_rstream(address, of_rstream))
     stored = read_with_kafka(servers, len(sent))
     assert sorted(stored) == sorted(sent)
+    await_live_replicas(cluster, address)
     assert asyncio.run(read_with_rstream(address, len(earlier + stored))) == earlier + stored
     return stored
 
