@@ -103,7 +103,8 @@ Outcome<Tracking> StreamTransfer::read_source_tracking(const Queue& stream) cons
       return tracking;
     options_.report_omission(
         "the source does not list the stored offsets and the publishers' sequences of its streams, "
-        "so they are not copied. Enable its statistics and its plugin rabbitmq_stream_management");
+        "so they are not copied. That needs RabbitMQ 3.13 or later, with statistics and the plugin "
+        "rabbitmq_stream_management");
     return Tracking();
   }
   if (!tracking || from_rabbitmq) return tracking;

@@ -76,8 +76,9 @@ def test_a_quorum_queue_without_a_leader_is_named(places: Places, rabbit: Rabbit
 
 
 def move_streams(places: Places, *options: str) -> bool:
-    """Returns whether the source lists its streams' tracking, which needs statistics."""
-    has_tracking = not places[0].api.get("overview")["disable_stats"]
+    """Returns whether the source lists its streams' tracking, which needs statistics and 3.13."""
+    source = places[0].api.get("overview")
+    has_tracking = not source["disable_stats"] and not source["rabbitmq_version"].startswith("3.12")
     said = move(places, 0 if has_tracking else 65, *options)
     assert ("rabbitmq_stream_management" not in said) == has_tracking and "has not" not in said
     return has_tracking
