@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 
+#include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
@@ -68,6 +69,8 @@ Milliseconds MemoryGuard::check() {
   }
   const runtime::MemoryPressure::Verdict verdict = pressure_.update(now, {used, watermark});
   const bool was_critical = budget_->is_critical();
+  const std::uint64_t critical = pressure_.critical_bytes(watermark);
+  budget_->set_headroom(critical - std::min(critical, used));
   budget_->set_critical(verdict.is_critical);
   budget_->set_refuses_clients(verdict.refuses_clients);
   for (const std::shared_ptr<Target>& target : targets_) {

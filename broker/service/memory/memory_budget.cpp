@@ -57,6 +57,11 @@ Error no_memory_for(const char* objects) {
                       objects)};
 }
 
+// Output takes twice its size while it is copied from the pages that were read.
+void MemoryBudget::set_headroom(std::uint64_t bytes) {
+  output_limit_.store(used(Pool::output) + bytes / 2, std::memory_order_relaxed);
+}
+
 Result<void> MemoryBudget::check_growth(const char* objects) const {
   if (!refuses_clients()) return {};
   return std::unexpected(no_memory_for(objects));
@@ -89,9 +94,11 @@ std::uint64_t MemoryBudget::room(Pool pool) const {
 }
 
 std::uint64_t MemoryBudget::room_alone(Pool pool) const {
-  const std::uint64_t hard = limits_of(pool).hard;
-  const std::uint64_t limit =
-      watermark() / shares * (is_critical() ? std::min(hard, critical_shares) : hard);
+  const std::uint64_t share = watermark() / shares, hard = share * limits_of(pool).hard;
+  const std::uint64_t least = std::min(hard, share * critical_shares);
+  std::uint64_t limit = is_critical() ? least : hard;
+  if (pool == Pool::output)
+    limit = std::clamp(output_limit_.load(std::memory_order_relaxed), least, limit);
   return limit - std::min(limit, used(pool));
 }
 

@@ -59,6 +59,9 @@ class MemoryBudget {
     refuses_clients_.store(refuses, std::memory_order_relaxed);
   }
   bool refuses_clients() const { return refuses_clients_.load(std::memory_order_relaxed); }
+  // The bytes that the process may still take before its memory is critical. They limit
+  // Pool::output, which reads from the store can fill between two measurements.
+  void set_headroom(std::uint64_t bytes);
   // Precedes the creation of `objects` that no pool counts, such as "channels". Error: 506.
   Result<void> check_growth(const char* objects) const;
 
@@ -89,7 +92,7 @@ class MemoryBudget {
  private:
   friend class Charge;
 
-  std::atomic<std::uint64_t> watermark_{384u << 20};
+  std::atomic<std::uint64_t> watermark_{384u << 20}, output_limit_{UINT64_MAX};
   std::atomic<bool> alarm_due_to_output_{false}, is_critical_{false}, refuses_clients_{false};
   std::array<std::atomic<std::uint64_t>, pool_count> used_{};
 };

@@ -49,6 +49,20 @@ TEST_F(Budget, AChargeCountsUntilItIsDestroyed) {
   EXPECT_EQ(budget_->used(Pool::output), 0u);
 }
 
+TEST_F(Budget, OutputGrowsByAtMostHalfOfTheHeadroom) {
+  Charge& output = others_hold(Pool::output, 3 * mib);
+  budget_->set_headroom(100 * mib);
+  EXPECT_EQ(budget_->room(Pool::output), 9 * mib);
+  budget_->set_headroom(4 * mib);
+  EXPECT_EQ(budget_->room(Pool::output), 2 * mib);
+  output.set(5 * mib);
+  EXPECT_TRUE(budget_->is_exhausted(Pool::output));
+  output.set(0);
+  budget_->set_headroom(0);
+  EXPECT_EQ(budget_->room(Pool::output), 2 * mib);  // consumers can still empty their queues
+  EXPECT_EQ(budget_->room(Pool::large_bodies), 12 * mib);
+}
+
 TEST_F(Budget, ClientsAreAdmittedInOrderOfArrival) {
   BodyAdmission a = client('a'), b = client('b'), c = client('c');
   a.reserve(2 * mib, Pool::large_bodies);
