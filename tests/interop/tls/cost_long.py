@@ -23,13 +23,14 @@ CONNECTIONS = 3000
 SETTLE_S = 15  # for idle connections to free their buffers, and the allocator to return them
 STORM_S, STORM_RATE, STORM_PROCESSES = 10, 1050, 8
 CERTIFICATE_BYTES = 400  # an alert or a request to retry is shorter
+CURVE = "prime256v1"  # a system may prefer a slower one, and Python 3.11.2 cannot select X25519
 
 
 def idle_kib(ca: Authority, tls: bool, verify: str) -> float:
     with (TlsNode(OWN_PORT, ca.issue("server"), {"ssl_options.verify": verify}) as node,
           contextlib.ExitStack() as stack):
         context = node.ready().context(ca.issue("client"))
-        context.set_ecdh_curve("X25519")
+        context.set_ecdh_curve(CURVE)
         before = node.resident()
         for _ in range(CONNECTIONS):
             client = node.tcp(node.amqps if tls else node.port)
@@ -64,7 +65,7 @@ def storm(port: int) -> float:
     os.nice(10)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    context.set_ecdh_curve("X25519")  # the usual choice, whatever this system prefers
+    context.set_ecdh_curve(CURVE)
     hello = client_hello(context)
     begun, count = time.monotonic(), 0
     while (elapsed := time.monotonic() - begun) < STORM_S + 2:
