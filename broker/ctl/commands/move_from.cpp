@@ -254,15 +254,18 @@ int run_migration(const Options& options, Outcome<Plan> plan, auto migrate, Bar 
       bar.line(stderr, "Stopping once the messages in transit are safe ...");
     return !is_stopping;
   };
-  if (!plan->is_dry_run) stop_on_signals();
+  const bool is_dry_run = plan->is_dry_run;
+  if (!is_dry_run) stop_on_signals();
   const Outcome<migration::Completion> moved = migrate(*std::move(plan));
   if (moved && *moved != migration::Completion::stopped)
     return *moved == migration::Completion::all ? exit_ok : exit_data;
   bar.line(stderr, moved ? "Stopped." : "Error:");
   if (!moved) bar.line(stderr, moved.error());
-  bar.line(stderr,
-           "Nothing is lost, apart from any risks that the plan names. Run the same command again "
-           "to resume the migration.");
+  if (!is_dry_run)
+    bar.line(
+        stderr,
+        "Nothing is lost, apart from any risks that the plan names. Run the same command again "
+        "to resume the migration.");
   return moved ? exit_timeout : exit_unavailable;
 }
 
