@@ -86,13 +86,17 @@ def option_text(cluster):
     return "" if cluster.directory == data_home(5672) else f" --data {cluster.directory}"
 
 
+def port_choice(ports: list[int]) -> str:
+    return f"   (any of the ports {', '.join(map(str, ports))})" if len(ports) > 1 else ""
+
+
 def tls_directions(cluster: Cluster) -> str:
     if not cluster.has_tls:
         return ""
     first = cluster.nodes[0]
-    ports = ", ".join(str(node.amqps) for node in cluster.nodes)
+    ports = port_choice([node.amqps for node in cluster.nodes])
     return f"""
-TLS       amqps://guest:guest@localhost:{first.amqps}/   (any of the ports {ports})
+TLS       amqps://guest:guest@localhost:{first.amqps}/{ports}
           https://localhost:{first.https}/
           Clients must trust {cluster.certificates}/clients/ca.pem"""
 
@@ -123,11 +127,11 @@ def kafka_directions(cluster: Cluster, settings: list[str]) -> str:
 
 def print_directions(cluster, ctl, settings):
     first = cluster.nodes[0]
-    ports = ", ".join(str(node.amqp) for node in cluster.nodes)
+    ports = port_choice([node.amqp for node in cluster.nodes])
     option = option_text(cluster)
     streams = stream_directions(cluster, settings) + kafka_directions(cluster, settings)
     say(f"""
-Connect   amqp://guest:guest@localhost:{first.amqp}/   (any of the ports {ports}){streams}
+Connect   amqp://guest:guest@localhost:{first.amqp}/{ports}{streams}
 Web UI    http://localhost:{first.http}/   (user guest, password guest){tls_directions(cluster)}
 Watch     {os.path.relpath(ctl)} --port {first.http} cluster_status
           {os.path.relpath(ctl)} --port {first.http} list_queues
