@@ -12,10 +12,14 @@ set(light_sources auth/ json/ history/ inspect/ jobs/ tls/ federation/
   "protocols/kafka/(groups|coordinator|monitoring|handlers/groups|handlers/topics)/")
 
 if(WARREN_QUICK_BUILD)
-  add_compile_options(-g0)
+  if(NOT WARREN_SANITIZE)  # whose reports need line numbers
+    add_compile_options(-g0)
+  endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     add_compile_options(-O1)  # for the light sources and the tests
-    set(message_path_options -O2 ${pgo_options})  # with -O1, a message takes 8% more CPU time
+    if(NOT WARREN_SANITIZE)
+      set(message_path_options -O2 ${pgo_options})  # with -O1, a message takes 8% more CPU time
+    endif()
     set(pgo_options)  # so that a new profile recompiles nothing else
     set(unoptimised_options -O0)
     set(light_options -mllvm=-fast-isel -mllvm=-inline-threshold=25
