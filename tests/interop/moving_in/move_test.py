@@ -275,3 +275,6 @@ def test_a_wrong_source_is_refused_with_the_reason(node: Node) -> None:
         with Mover(source, here) as mover:
             assert mover.end() == 69 and reason in mover.output, mover.output
         assert mover.output.startswith("Error:\n") and "\nNothing is lost" in mover.output
+        with Mover(source, here, "--dry-run") as mover:
+            assert mover.end() == 69 and reason in mover.output, mover.output
+        assert "resume" not in mover.output

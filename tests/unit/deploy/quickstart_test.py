@@ -78,6 +78,7 @@ class Quickstart(unittest.TestCase):
         done = self.start()
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn(f"amqp://guest:guest@localhost:{self.base}/", done.stdout)
+        self.assertIn(f"any of the ports {self.base}, {self.base + 1}, {self.base + 2}", done.stdout)
         self.assertIn(self.data, done.stdout)
         self.assertEqual(self.states(), ["serving"] * 3)
         third = self.nodes()[2]
@@ -87,6 +88,10 @@ class Quickstart(unittest.TestCase):
         self.assertIn("is already running", again.stdout)
         self.ends(0, "stop")
         self.assertEqual(self.states(), ["down"] * 3)
+
+    def test_offers_no_choice_of_ports_for_one_node(self):
+        done = self.start("--nodes", "1")
+        self.assertIn(f"amqp://guest:guest@localhost:{self.base}/\n", done.stdout)
 
     def test_kills_resumes_hangs_and_lets_go_on(self):
         self.start()
