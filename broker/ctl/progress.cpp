@@ -39,6 +39,13 @@ Answer request(const Options& options, const Call& call, const Missing& missing)
   return answer_of_reply(options, ask(options.target, call, options.timeout), missing);
 }
 
+Answer request(const Options& options, const Call& call, const Missing& missing,
+               std::set<std::string>& warnings) {
+  auto reply = ask(options.target, call, options.timeout);
+  if (reply) warnings.insert(reply->warnings.begin(), reply->warnings.end());
+  return answer_of_reply(options, std::move(reply), missing);
+}
+
 Answer request_with_warnings(const Options& options, const Call& call, const Missing& missing) {
   auto reply = ask(options.target, call, options.timeout);
   if (reply)

@@ -4,6 +4,7 @@
 
 #include <boost/json/object.hpp>
 #include <functional>
+#include <set>
 #include <string>
 
 #include "broker/ctl/format.h"
@@ -26,7 +27,10 @@ inline int code_of(const Answer& answer) {
   return answer ? exit_ok : answer.error();
 }
 Answer request(const Options& options, const Call& call, const Missing& missing = {});
-// Also prints the warnings of the response on standard error.
+// Also adds the warnings of the response to `warnings`.
+Answer request(const Options& options, const Call& call, const Missing& missing,
+               std::set<std::string>& warnings);
+// Also prints them on standard error.
 Answer request_with_warnings(const Options& options, const Call& call, const Missing& missing);
 Answer post(const Options& options, const std::string& path, const boost::json::object& body = {});
 Answer fetch(const Options& options, const std::string& path, const Missing& missing = {});

@@ -41,6 +41,10 @@ enum class LogDetail : std::uint8_t {
   all,  // all offsets, writers and groups
 };
 
+// Receives the names of the nodes that may have clients, but have not answered a query. It is
+// called before the query's result, on any thread.
+using OnUnanswered = std::function<void(std::vector<std::string>)>;
+
 struct Scope {
   // Not explicit: most callers pass only a vhost name.
   Scope(std::string of = {}, std::optional<Sampling> at = {})
@@ -61,6 +65,7 @@ struct Scope {
   LogDetail log_detail = LogDetail::lags;
   // If set, logs are listed for these streams instead, and without their readers.
   std::optional<std::vector<QueueId>> streams;
+  OnUnanswered on_unanswered;  // for connections, channels and consumers; may be null
 };
 
 // A count that queues can be ordered by.

@@ -1,6 +1,8 @@
 // The commands that close connections.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <set>
 #include <thread>
 
 #include "broker/ctl/command.h"
@@ -10,15 +12,15 @@ namespace warren::ctl {
 
 namespace {
 
-int close_one(const Options& options, const std::string& name, int code_if_gone) {
-  return erase(options,
-               path_of("connections", {name}) + "?reason=" + escape(options.arguments.back()),
-               {"there is no such connection: " + name, code_if_gone});
+Call closing_call(const Options& options, const std::string& name) {
+  return {"DELETE", path_of("connections", {name}) + "?reason=" + escape(options.arguments.back()),
+          ""};
 }
 
 // Closes the connections whose `field` has that value. One that has already closed counts too.
 int close_many(const Options& options, std::string_view field, const std::string& value) {
-  const Answer all = fetch(options, "/api/connections");
+  std::set<std::string> warnings;  // each begins with the name of a node that did not answer
+  const Answer all = request(options, {"GET", "/api/connections", ""}, {}, warnings);
   if (!all) return all.error();
   const std::int64_t limit = options.number("--limit", 0);
   const std::chrono::milliseconds delay(options.number("--per-connection-delay", 0));
@@ -26,15 +28,26 @@ int close_many(const Options& options, std::string_view field, const std::string
   for (const boost::json::value& connection : items_of(*all)) {
     if (display_text(connection, field) != value || (limit > 0 && closed == limit)) continue;
     if (closed++ > 0) std::this_thread::sleep_for(delay);
-    if (const int code = close_one(options, display_text(connection, "name"), exit_ok)) return code;
+    const Call call = closing_call(options, display_text(connection, "name"));
+    if (const int code = code_of(request(options, call, {"gone", exit_ok}, warnings))) return code;
   }
+  if (field == "node")
+    std::erase_if(warnings,
+                  [&](const std::string& text) { return !text.starts_with(value + " "); });
+  if (!warnings.empty())
+    return report(options, exit_unavailable,
+                  fmt::format("some connections may still be open: {}. Run the command again when "
+                              "the node answers or is declared dead",
+                              fmt::join(warnings, "; ")));
   return tell(options, fmt::format("Closed {} connections", closed), {{"closed", closed}});
 }
 
 int close_connection(const Options& options) {
   say(options, fmt::format("Closing connection {}, reason: {} ...", options.argument(0),
                            options.argument(1)));
-  return close_one(options, options.argument(0), exit_data);
+  const std::string& name = options.argument(0);
+  return code_of(request_with_warnings(options, closing_call(options, name),
+                                       {"there is no such connection: " + name}));
 }
 
 int close_all_connections(const Options& options) {

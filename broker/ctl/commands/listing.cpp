@@ -141,8 +141,8 @@ Answer fetch_rows(const Options& options, const Listing& listing) {
     if (Answer found = fetch(options, path_of("vhosts", {options.vhost}), no_vhost(options.vhost));
         !found)
       return found;
-  return fetch(options, filled(listing.path, options, listing),
-               in_vhost ? no_vhost(options.vhost) : Missing());
+  return request_with_warnings(options, {"GET", filled(listing.path, options, listing), ""},
+                               in_vhost ? no_vhost(options.vhost) : Missing());
 }
 
 std::vector<Command> commands_of_listings(bool of_streams) {

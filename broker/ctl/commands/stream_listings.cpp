@@ -15,7 +15,7 @@ namespace {
 
 // The connections, each with the number of its subscriptions.
 Answer fetch_stream_connections(const Options& options) {
-  Answer connections = fetch(options, "/api/stream/connections");
+  Answer connections = request_with_warnings(options, {"GET", "/api/stream/connections", ""}, {});
   if (!connections || !connections->is_array()) return connections;
   const Answer consumers = fetch(options, "/api/stream/consumers?columns=connection_details");
   if (!consumers) return consumers;

@@ -144,11 +144,13 @@ void NodeInspector::collect_leaving(std::function<void(std::map<NodeId, cluster:
 }
 
 void NodeInspector::close_connection(const std::string& name, const std::string& reason,
-                                     std::function<void(bool)> done) {
-  gather_.answers(legacy::close_connection(name, reason),
-                  [done = std::move(done)](const std::vector<std::string>& answers) {
-                    done(std::ranges::find(answers, legacy::closed) != answers.end());
-                  });
+                                     std::function<void(bool)> done,
+                                     inspect::OnUnanswered on_unanswered) {
+  auto report = [done = std::move(done)](const std::vector<std::string>& answers) {
+    done(std::ranges::find(answers, legacy::closed) != answers.end());
+  };
+  gather_.answers(legacy::close_connection(name, reason), std::move(report),
+                  std::move(on_unanswered));
 }
 
 void NodeInspector::publishers(const std::string& vhost, const std::string& queue,
@@ -322,21 +324,21 @@ void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::
 }
 
 template <typename Row>
-void NodeInspector::gather_clients(const Query& query, std::string released_kind,
-                                   inspect::Done<Row> done) {
+void NodeInspector::gather_clients(const inspect::Scope& scope, const Query& query,
+                                   std::string released_kind, inspect::Done<Row> done) {
   auto tell = [vhost = query.vhost, done = std::move(done)](std::vector<Row> rows) mutable {
     std::erase_if(rows, [&](const Row& row) { return !in_vhost(vhost, row.vhost); });
     done(std::move(rows));
   };
-  gather_.counts<Row>(query, std::move(released_kind), std::move(tell));
+  gather_.counts<Row>(query, std::move(released_kind), std::move(tell), scope.on_unanswered);
 }
 
 void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Connection> done) {
-  gather_clients(query_of(QueryKind::connections, scope), legacy::connections,
+  gather_clients(scope, query_of(QueryKind::connections, scope), legacy::connections,
                  adding_details(gather_, scope, std::move(done)));
 }
 void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Channel> done) {
-  gather_clients(query_of(QueryKind::channels, scope), legacy::channels, std::move(done));
+  gather_clients(scope, query_of(QueryKind::channels, scope), legacy::channels, std::move(done));
 }
 
 // Only a queue's leader knows which consumer is active, so it is queried when necessary.
@@ -358,7 +360,7 @@ void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::
                                    done(std::move(rows));
                                  });
   };
-  gather_clients<inspect::Consumer>(query, legacy::consumers, std::move(tell));
+  gather_clients<inspect::Consumer>(scope, query, legacy::consumers, std::move(tell));
 }
 
 void NodeInspector::has_subscriptions(const catalog::QueueInfo& stream, Done<bool> done) {
@@ -380,17 +382,18 @@ void NodeInspector::has_subscriptions(const catalog::QueueInfo& stream, Done<boo
 
 // Released nodes close one connection at a time.
 void NodeInspector::close_connections_of(const std::string& user, const std::string& reason,
-                                         std::function<void()> done) {
+                                         std::function<void()> done,
+                                         inspect::OnUnanswered on_unanswered) {
   auto close_rest = [this, user, reason,
                      done = std::move(done)](const std::vector<inspect::Connection>& rows) {
     for (const inspect::Connection& row : rows)
       if (row.user == user && !row.state.starts_with("clos"))
-        close_connection(row.name, reason, [](bool) {});
+        close_connection(row.name, reason, [](bool) {}, nullptr);
     done();
   };
   gather_.counts<inspect::Connection>(
       {.asked = std::to_underlying(QueryKind::close_for_a_user), .name = user, .reason = reason},
-      legacy::connections, std::move(close_rest));
+      legacy::connections, std::move(close_rest), std::move(on_unanswered));
 }
 
 void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Permission> done) {

@@ -44,9 +44,9 @@ class NodeInspector final : public inspect::Inspector {
   void collect_leaving(std::function<void(std::map<NodeId, cluster::Leaving>)> done);
   // Closes a connection on any node. `done` receives whether it existed.
   void close_connection(const std::string& name, const std::string& reason,
-                        std::function<void(bool)> done);
+                        std::function<void(bool)> done, inspect::OnUnanswered on_unanswered);
   void close_connections_of(const std::string& user, const std::string& reason,
-                            std::function<void()> done);
+                            std::function<void()> done, inspect::OnUnanswered on_unanswered);
   // Whether a client without channels reads the stream. Error: 541, a node did not answer.
   void has_subscriptions(const catalog::QueueInfo& stream, Done<bool> done);
   // Drains or revives any node. Error: 541.
@@ -116,7 +116,8 @@ class NodeInspector final : public inspect::Inspector {
   void fetch_rows(const QueueIndex::Catalog& catalog, const inspect::Scope& scope,
                   std::vector<QueueIndex::Queue> queues, inspect::Done<inspect::Queue> done);
   template <typename Row>
-  void gather_clients(const Query& query, std::string released_kind, inspect::Done<Row> done);
+  void gather_clients(const inspect::Scope& scope, const Query& query, std::string released_kind,
+                      inspect::Done<Row> done);
   void add_counts(std::vector<inspect::Vhost> vhosts, const inspect::Scope& scope,
                   inspect::Done<inspect::Vhost> done);
   std::vector<inspect::Node> all_nodes(const std::vector<inspect::Node>& running) const;

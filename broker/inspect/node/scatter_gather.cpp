@@ -1,5 +1,7 @@
 #include "broker/inspect/node/scatter_gather.h"
 
+#include <algorithm>
+
 #include "broker/inspect/node/legacy_queries.h"
 
 namespace warren {
@@ -15,7 +17,9 @@ constexpr std::size_t queues_a_ms = 25;
 struct Round {
   std::size_t left;
   inspect::Done<std::string> done;
+  inspect::OnUnanswered on_unanswered;
   std::vector<std::string> rows{};
+  std::vector<NodeId> answered{};
 };
 
 proto::InspectRequest request_of(const std::string& kind, std::uint32_t version) {
@@ -28,17 +32,35 @@ proto::InspectRequest request_of(const std::string& kind, std::uint32_t version)
 }  // namespace
 
 void ScatterGather::ask(const proto::InspectRequest& request, Milliseconds time_limit,
-                        inspect::Done<std::string> done) {
+                        inspect::Done<std::string> done, inspect::OnUnanswered on_unanswered) {
   const std::vector<NodeId> nodes = wire_.responsive_nodes();
-  const auto round = std::make_shared<Round>(nodes.size(), std::move(done));
-  const auto take = [round](std::optional<proto::InspectReply>& reply) {
-    if (reply) round->rows.push_back(std::move(*reply->mutable_rows()));
-    if (--round->left == 0) round->done(std::move(round->rows));
+  const auto round =
+      std::make_shared<Round>(nodes.size(), std::move(done), std::move(on_unanswered));
+  const auto take = [this, round](NodeId node, std::optional<proto::InspectReply>& reply) {
+    if (reply) {
+      round->rows.push_back(std::move(*reply->mutable_rows()));
+      round->answered.push_back(node);
+    }
+    if (--round->left > 0) return;
+    if (round->on_unanswered) round->on_unanswered(live_nodes_except(round->answered));
+    round->done(std::move(round->rows));
   };
   for (const NodeId node : nodes)
-    wire_.ask<peers::Inspect>(node, request, time_limit, [this, take](auto reply) {
-      worker_.post([take, reply = std::move(reply)]() mutable { take(reply); });
+    wire_.ask<peers::Inspect>(node, request, time_limit, [this, take, node](auto reply) {
+      worker_.post([take, node, reply = std::move(reply)]() mutable { take(node, reply); });
     });
+}
+
+// A node that refuses connections has ended, even if no quorum is left to declare it dead.
+std::vector<std::string> ScatterGather::live_nodes_except(
+    const std::vector<NodeId>& answered) const {
+  std::vector<std::string> names;
+  if (const auto catalog = status_.catalog())
+    catalog->for_each_node([&](const catalog::NodeInfo& node) {
+      if (!node.away() && !wire_.refused_for(node.id) && std::ranges::count(answered, node.id) == 0)
+        names.push_back(node.name);
+    });
+  return names;
 }
 
 std::vector<inspect::SilentNode> ScatterGather::silent_nodes() const {
@@ -80,13 +102,17 @@ void ScatterGather::probe(inspect::Done<NodeId> done) {
                               });
 }
 
-void ScatterGather::answers(const std::string& kind, inspect::Done<std::string> done) {
-  worker_.post([this, kind, done = std::move(done)]() mutable {
-    ask(request_of(kind, inspect::legacy::version), timeout, std::move(done));
-  });
+void ScatterGather::answers(const std::string& kind, inspect::Done<std::string> done,
+                            inspect::OnUnanswered on_unanswered) {
+  worker_.post(
+      [this, kind, done = std::move(done), on_unanswered = std::move(on_unanswered)]() mutable {
+        ask(request_of(kind, inspect::legacy::version), timeout, std::move(done),
+            std::move(on_unanswered));
+      });
 }
 
-void ScatterGather::ask(const Query& query, std::move_only_function<void(Answers)> done) {
+void ScatterGather::ask(const Query& query, std::move_only_function<void(Answers)> done,
+                        inspect::OnUnanswered on_unanswered) {
   const auto catalog = status_.catalog();
   if (!catalog) return done({});
   const auto asked = static_cast<QueryKind>(query.asked);
@@ -111,8 +137,9 @@ void ScatterGather::ask(const Query& query, std::move_only_function<void(Answers
     }
     done(std::move(got));
   };
-  worker_.post([this, text = query.text(), time_limit, join = std::move(join)]() mutable {
-    ask(request_of(text, counts_version), time_limit, std::move(join));
+  worker_.post([this, text = query.text(), time_limit, join = std::move(join),
+                on_unanswered = std::move(on_unanswered)]() mutable {
+    ask(request_of(text, counts_version), time_limit, std::move(join), std::move(on_unanswered));
   });
 }
 

@@ -32,7 +32,8 @@ class ScatterGather {
   std::vector<inspect::SilentNode> silent_nodes() const;
 
   // Sends a query that every version knows.
-  void answers(const std::string& kind, inspect::Done<std::string> done);
+  void answers(const std::string& kind, inspect::Done<std::string> done,
+               inspect::OnUnanswered on_unanswered = nullptr);
   template <typename Row>
   void rows(const std::string& kind, inspect::Done<Row> done);
 
@@ -41,7 +42,8 @@ class ScatterGather {
   void counts(const Query& query, inspect::Done<Row> done);
   // Released nodes add their answer to `released_kind`.
   template <typename Row>
-  void counts(const Query& query, std::string released_kind, inspect::Done<Row> done);
+  void counts(const Query& query, std::string released_kind, inspect::Done<Row> done,
+              inspect::OnUnanswered on_unanswered = nullptr);
   // Also tells which members have not answered, except for those that are declared dead.
   template <typename Row>
   void poll(const Query& query,
@@ -58,10 +60,12 @@ class ScatterGather {
     bool some_are_released = false;
   };
   std::vector<std::string> missing_nodes(const Answers& got) const;
+  std::vector<std::string> live_nodes_except(const std::vector<NodeId>& answered) const;
   // On the worker.
   void ask(const proto::InspectRequest& request, Milliseconds time_limit,
-           inspect::Done<std::string> done);
-  void ask(const Query& query, std::move_only_function<void(Answers)> done);
+           inspect::Done<std::string> done, inspect::OnUnanswered on_unanswered);
+  void ask(const Query& query, std::move_only_function<void(Answers)> done,
+           inspect::OnUnanswered on_unanswered = nullptr);
 
   template <typename Row>
   static std::vector<Row> joined(const std::vector<std::string>& parts, inspect::Form form) {
@@ -96,8 +100,9 @@ void ScatterGather::counts(const Query& query, inspect::Done<Row> done) {
 }
 
 template <typename Row>
-void ScatterGather::counts(const Query& query, std::string released_kind, inspect::Done<Row> done) {
-  ask(query, [this, kind = std::move(released_kind), done = std::move(done)](Answers got) mutable {
+void ScatterGather::counts(const Query& query, std::string released_kind, inspect::Done<Row> done,
+                           inspect::OnUnanswered on_unanswered) {
+  auto join = [this, kind = std::move(released_kind), done = std::move(done)](Answers got) mutable {
     std::vector<Row> all = joined<Row>(got.parts, inspect::Form::full);
     if (!got.some_are_released) return done(std::move(all));
     rows<Row>(kind, [all = std::move(all), known = std::move(got.nodes),
@@ -106,7 +111,8 @@ void ScatterGather::counts(const Query& query, std::string released_kind, inspec
         if (!known.contains(node_of(row))) all.push_back(std::move(row));
       done(std::move(all));
     });
-  });
+  };
+  ask(query, std::move(join), std::move(on_unanswered));
 }
 
 }  // namespace warren

@@ -74,10 +74,10 @@ struct Context {
 
   // These close connections on any node with reply code 320.
   std::function<void(const std::string& name, const std::string& reason,
-                     std::function<void(bool found)> done)>
+                     std::function<void(bool found)> done, inspect::OnUnanswered)>
       close_connection;
-  std::function<void(const std::string& user, const std::string& reason,
-                     std::function<void()> done)>
+  std::function<void(const std::string& user, const std::string& reason, std::function<void()> done,
+                     inspect::OnUnanswered)>
       close_connections_of;
 
   // `done` gets a report from each node that answers.

@@ -13,6 +13,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/messaging/connections.h"
 #include "broker/protocols/http/messaging/consumers.h"
+#include "broker/protocols/http/messaging/unanswered_nodes.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/stats.h"
@@ -56,7 +57,9 @@ awaitable<Response> get_channels(inspect::Inspector& inspector, Request request)
                                one ? 1 : inspector.own_status().self.more.connections);
   if (!stats) co_return stats.error();
   const Visible visible = co_await Visible::of(inspector, request);
-  const inspect::Scope scope(request.at("vhost"), stats->sampling);
+  UnansweredNodes unanswered;
+  inspect::Scope scope(request.at("vhost"), stats->sampling);
+  scope.on_unanswered = unanswered.recorder();
   auto rows = co_await collect<inspect::Channel>(inspector, scope);
   const std::string name = request.at("name"), connection = request.at("connection");
   std::erase_if(rows, [&](const inspect::Channel& row) {
@@ -64,8 +67,10 @@ awaitable<Response> get_channels(inspect::Inspector& inspector, Request request)
            (!connection.empty() && row.connection != connection);
   });
   const auto json_of = [stats = *stats](const auto& row) { return channel_json(row, stats); };
-  if (!one) co_return co_await list_aside(inspector, request, std::move(rows), json_of);
-  if (rows.empty()) co_return not_found();
+  if (!one)
+    co_return unanswered.add_warnings(
+        co_await list_aside(inspector, request, std::move(rows), json_of));
+  if (rows.empty()) co_return unanswered.add_warnings(not_found());
   json::array consumers;
   inspect::Scope of_consumers(rows.front().vhost);
   of_consumers.with_ages = true;

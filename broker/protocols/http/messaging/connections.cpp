@@ -20,6 +20,7 @@
 #include "broker/protocols/http/context.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/messaging/arguments.h"
+#include "broker/protocols/http/messaging/unanswered_nodes.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/stats.h"
@@ -145,7 +146,9 @@ awaitable<Response> get_connections(inspect::Inspector& inspector, Request reque
                                one ? 1 : inspector.own_status().self.more.connections);
   if (!stats) co_return stats.error();
   const Visible visible = co_await Visible::of(inspector, request);
-  const inspect::Scope scope(request.at("vhost"), stats->sampling);
+  UnansweredNodes unanswered;
+  inspect::Scope scope(request.at("vhost"), stats->sampling);
+  scope.on_unanswered = unanswered.recorder();
   auto rows = co_await collect<inspect::Connection>(inspector, scope);
   const std::string name = request.at("name"), user = request.at("user");
   std::erase_if(rows, [&](const inspect::Connection& row) {
@@ -153,8 +156,11 @@ awaitable<Response> get_connections(inspect::Inspector& inspector, Request reque
            (!user.empty() && row.user != user) || !is_in_route(request, row);
   });
   const auto json_of = [stats = *stats](const auto& row) { return connection_json(row, stats); };
-  if (!one) co_return co_await list_aside(inspector, request, std::move(rows), json_of);
-  co_return rows.empty() ? not_found() : one_response(request, json::array{json_of(rows.front())});
+  if (!one)
+    co_return unanswered.add_warnings(
+        co_await list_aside(inspector, request, std::move(rows), json_of));
+  if (rows.empty()) co_return unanswered.add_warnings(not_found());
+  co_return one_response(request, json::array{json_of(rows.front())});
 }
 
 awaitable<Response> get_amqp10_sessions(inspect::Inspector& inspector, Request request) {
@@ -181,10 +187,12 @@ awaitable<Response> delete_connection(Context& context, Request request) {
       co_return not_authorised("Not administrator user");
   }
   const std::string reason = reason_of(request);
+  UnansweredNodes unanswered;
   const bool found = co_await await_value<bool>([&](auto done) {
-    context.close_connection(request.at("name"), reason, copyable(std::move(done)));
+    context.close_connection(request.at("name"), reason, copyable(std::move(done)),
+                             unanswered.recorder());
   });
-  co_return found ? Response{204, nullptr} : not_found();
+  co_return found ? Response{204, nullptr} : unanswered.add_warnings(not_found());
 }
 
 awaitable<Response> delete_stream_connection(Context& context, Request request) {
@@ -200,11 +208,13 @@ awaitable<Response> delete_stream_connection(Context& context, Request request) 
 awaitable<Response> delete_connections_of_user(Context& context, Request request) {
   if (!request.is_administrator() && request.user.name != request.at("user"))
     co_return not_authorised("Not administrator user");
+  UnansweredNodes unanswered;
   co_await await_value<bool>([&](auto done) {
     context.close_connections_of(request.at("user"), reason_of(request),
-                                 std::bind_front(copyable(std::move(done)), true));
+                                 std::bind_front(copyable(std::move(done)), true),
+                                 unanswered.recorder());
   });
-  co_return Response{204, nullptr};
+  co_return unanswered.add_warnings({204, nullptr});
 }
 
 }  // namespace

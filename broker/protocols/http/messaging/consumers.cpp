@@ -13,6 +13,7 @@
 #include "broker/protocols/http/background_listing.h"
 #include "broker/protocols/http/messaging/arguments.h"
 #include "broker/protocols/http/messaging/connections.h"
+#include "broker/protocols/http/messaging/unanswered_nodes.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/streams/lag_json.h"
@@ -56,11 +57,14 @@ void put_activity(json::object& out, const inspect::ConsumerActivity* activity) 
 
 awaitable<Response> get_consumers(inspect::Inspector& inspector, Request request) {
   const Visible visible = co_await Visible::of(inspector, request);
+  UnansweredNodes unanswered;
   inspect::Scope scope(request.at("vhost"));
   scope.with_ages = true;
+  scope.on_unanswered = unanswered.recorder();
   auto rows = co_await collect<inspect::Consumer>(inspector, scope);
   std::erase_if(rows, [&](const inspect::Consumer& row) { return !visible.vhost(row.vhost); });
-  co_return co_await list_aside(inspector, request, std::move(rows), consumer_json);
+  co_return unanswered.add_warnings(
+      co_await list_aside(inspector, request, std::move(rows), consumer_json));
 }
 
 }  // namespace

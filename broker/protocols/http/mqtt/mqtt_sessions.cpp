@@ -186,7 +186,7 @@ awaitable<Response> disconnect_mqtt_client(Context& context, Request request) {
     co_return not_authorised("Not administrator user");
   const bool closed = connection && co_await await_value<bool>([&](auto done) {
                         context.close_connection(connection->name, "Disconnected by an operator",
-                                                 copyable(std::move(done)));
+                                                 copyable(std::move(done)), nullptr);
                       });
   if (!closed)
     co_return refusal({ReplyCode::internal_error,

@@ -46,13 +46,13 @@ struct FakeContext : Context, tests::FakeCatalog {
     define = [this](const catalog::Command& command, const auto& done) { done(apply(command)); };
     service = [this] { return serving; };
     run_aside = [](std::move_only_function<void()> work) { work(); };
-    close_connection = [this](const std::string& name, const std::string& reason,
-                              const auto& done) {
+    close_connection = [this](const std::string& name, const std::string& reason, const auto& done,
+                              const auto&) {
       closed.emplace_back(name, reason);
       done(name == "there");
     };
     close_connections_of = [this](const std::string& user, const std::string& reason,
-                                  const auto& done) {
+                                  const auto& done, const auto&) {
       closed.emplace_back(user, reason);
       done();
     };

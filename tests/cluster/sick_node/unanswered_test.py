@@ -1,0 +1,53 @@
+"""Listing or closing clients says so if a node has not answered."""
+
+from diagnosing import api
+from operations import connect_without_heartbeats
+from sick_node_test import frozen
+from warren_cluster import wait_until
+
+CLOSE = ("close_all_user_connections", "guest", "a leaked password")
+
+
+def await_complete_listing(node):
+    wait_until(lambda: not api(node).ask("GET", "connections").warnings, what="all nodes to answer")
+
+
+def test_responses_about_clients_name_a_frozen_node(nodes, flags):
+    one, _, three = nodes
+    await_complete_listing(one)
+    warning = f"{three.name} did not answer"
+    with frozen(three, flags):
+        for method, path, status in [
+                ("GET", "connections", 200), ("GET", "channels", 200), ("GET", "consumers", 200),
+                ("GET", "connections/unknown", 404), ("GET", "channels/unknown", 404),
+                ("DELETE", "connections/unknown", 404),
+                ("DELETE", "connections/username/guest", 204)]:
+            answer = api(one).ask(method, path)
+            assert answer.status == status and warning in str(answer.warnings), (path, answer)
+        for command in ("list_connections", "list_channels", "list_consumers"):
+            assert f"Warning: {warning}" in one.ctl(command)
+        assert f"Warning: {warning}" in one.ctl("close_connection", "unknown", "why", code=65)
+
+
+def test_closing_fails_while_a_frozen_node_keeps_connections_of_the_user(nodes, flags):
+    one, _, three = nodes
+    await_complete_listing(one)
+    connections = [connect_without_heartbeats(node) for node in (one, three)]
+    warning = f"{three.name} did not answer"
+    with frozen(three, flags):
+        said = one.ctl(*CLOSE, code=69)
+        assert warning in said and "Closed" not in said
+        wait_until(lambda: not api(one).get("connections"), what="the first connection to close")
+        one.ctl("close_all_connections", "--global", "only this node's")
+    await_complete_listing(one)
+    assert connections[1].channel().is_open
+    assert "Closed 1 connections" in one.ctl(*CLOSE)
+
+
+def test_nodes_that_have_ended_have_no_clients_to_warn_about(nodes):
+    """Without a quorum, they are not declared dead."""
+    one, two, three = nodes
+    two.kill()
+    three.kill()
+    await_complete_listing(one)
+    assert "Closed" in one.ctl(*CLOSE)
