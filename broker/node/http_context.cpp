@@ -75,8 +75,10 @@ std::unique_ptr<http::Context> make_http_context(const HttpContextParts& parts) 
   context.service = std::bind_front(&NodeDefinitions::service, &definitions);
   context.run_aside = [&background](auto work) { background.post(std::move(work)); };
   context.set_drained = std::bind_front(&NodeInspector::set_drained, &inspector);
-  context.close_connection = std::bind_front(&NodeInspector::close_connection, &inspector);
-  context.close_connections_of = std::bind_front(&NodeInspector::close_connections_of, &inspector);
+  context.close_connection =
+      std::bind_front(&inspect::ClientListings::close_connection, &inspector.clients());
+  context.close_connections_of =
+      std::bind_front(&inspect::ClientListings::close_connections_of, &inspector.clients());
   context.check_security = std::bind_front(&NodeInspector::check_security, &inspector);
   context.forecast_limits = std::bind_front(&NodeInspector::forecast_limits, &inspector);
   context.browse = [&definitions](GroupId group, QueueId queue, Ordinal from, auto done) {

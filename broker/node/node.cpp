@@ -346,7 +346,8 @@ void Node::start_service() {
       parts, front_end_settings(settings_), login_chains_->clients, backend_->backend().memory());
   for (const std::shared_ptr<service::ReactorContext>& context : contexts_->all())
     context->find_readers = kafka::reader_search(
-        *context, std::bind_front(&NodeInspector::has_subscriptions, inspector_.get()));
+        *context,
+        std::bind_front(&inspect::ClientListings::has_subscriptions, &inspector_->clients()));
   metrics_->on_serving(*contexts_);
   std::vector<std::unique_ptr<inspect::LaneSampler>> samplers;
   for (std::size_t i = 0; i < reactors_->size(); ++i)

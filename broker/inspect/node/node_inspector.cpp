@@ -7,7 +7,6 @@
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/inspect/argument_rows.h"
 #include "broker/inspect/node/ages/age_queries.h"
-#include "broker/inspect/node/connection_details.h"
 #include "broker/inspect/node/folded_topics.h"
 #include "broker/inspect/node/history/history_rows.h"
 #include "broker/inspect/node/legacy_queries.h"
@@ -69,10 +68,6 @@ inspect::Done<inspect::Queue> folding_topics(inspect::LogListings& logs,
       done(std::move(rows));
     });
   };
-}
-
-Query query_of(QueryKind asked, const inspect::Scope& scope) {
-  return {std::to_underlying(asked), scope.sampling.value_or(inspect::Sampling()), scope.vhost};
 }
 
 // Returns null if there is no such row. REQUIRES: the rows are sorted by name.
@@ -141,16 +136,6 @@ void NodeInspector::collect_leaving(std::function<void(std::map<NodeId, cluster:
           node->second = static_cast<cluster::Leaving>(row.how);
     done(std::move(nodes));
   });
-}
-
-void NodeInspector::close_connection(const std::string& name, const std::string& reason,
-                                     std::function<void(bool)> done,
-                                     inspect::OnUnanswered on_unanswered) {
-  auto report = [done = std::move(done)](const std::vector<std::string>& answers) {
-    done(std::ranges::find(answers, legacy::closed) != answers.end());
-  };
-  gather_.answers(legacy::close_connection(name, reason), std::move(report),
-                  std::move(on_unanswered));
 }
 
 void NodeInspector::publishers(const std::string& vhost, const std::string& queue,
@@ -321,79 +306,6 @@ void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::
     });
     done(std::move(rows));
   });
-}
-
-template <typename Row>
-void NodeInspector::gather_clients(const inspect::Scope& scope, const Query& query,
-                                   std::string released_kind, inspect::Done<Row> done) {
-  auto tell = [vhost = query.vhost, done = std::move(done)](std::vector<Row> rows) mutable {
-    std::erase_if(rows, [&](const Row& row) { return !in_vhost(vhost, row.vhost); });
-    done(std::move(rows));
-  };
-  gather_.counts<Row>(query, std::move(released_kind), std::move(tell), scope.on_unanswered);
-}
-
-void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Connection> done) {
-  gather_clients(scope, query_of(QueryKind::connections, scope), legacy::connections,
-                 adding_details(gather_, scope, std::move(done)));
-}
-void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Channel> done) {
-  gather_clients(scope, query_of(QueryKind::channels, scope), legacy::channels, std::move(done));
-}
-
-// Only a queue's leader knows which consumer is active, so it is queried when necessary.
-void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Consumer> done) {
-  const auto catalog = status_.catalog();
-  Query query = query_of(QueryKind::consumers, scope);
-  if (const auto* queue = catalog ? catalog->queue(scope.vhost, scope.queue) : nullptr)
-    query.queues = {queue->id};
-  if (scope.with_ages)
-    done = inspect::adding_activities(gather_, query, logs_.adding_lag(std::move(done)));
-  auto tell = [this, catalog, queue = scope.queue,
-               done = std::move(done)](std::vector<inspect::Consumer> rows) mutable {
-    if (!queue.empty()) std::erase_if(rows, [&](const auto& row) { return row.queue != queue; });
-    if (!catalog || !await_leaders(*catalog, rows)) return done(std::move(rows));
-    gather_.rows<ActiveConsumer>(legacy::active_consumers,
-                                 [done = std::move(done), rows = std::move(rows)](
-                                     const std::vector<ActiveConsumer>& active) mutable {
-                                   mark_active(rows, {active.begin(), active.end()});
-                                   done(std::move(rows));
-                                 });
-  };
-  gather_clients<inspect::Consumer>(scope, query, legacy::consumers, std::move(tell));
-}
-
-void NodeInspector::has_subscriptions(const catalog::QueueInfo& stream, Done<bool> done) {
-  Query query = query_of(QueryKind::consumers, stream.vhost);
-  query.queues = {stream.id};
-  gather_.poll<inspect::Consumer>(query, [vhost = stream.vhost, name = stream.name,
-                                          done = std::move(done)](
-                                             const std::vector<inspect::Consumer>& rows,
-                                             const std::vector<std::string>& missing) {
-    const bool is_read = std::ranges::any_of(rows, [&](const inspect::Consumer& row) {
-      return row.is_subscription() && row.vhost == vhost && row.queue == name;
-    });
-    if (is_read || missing.empty()) return done(is_read);
-    done(fail(ReplyCode::internal_error,
-              "cannot tell whether stream '" + name + "' is in use, because " + missing.front() +
-                  " did not answer: try again when it is back or declared dead"));
-  });
-}
-
-// Released nodes close one connection at a time.
-void NodeInspector::close_connections_of(const std::string& user, const std::string& reason,
-                                         std::function<void()> done,
-                                         inspect::OnUnanswered on_unanswered) {
-  auto close_rest = [this, user, reason,
-                     done = std::move(done)](const std::vector<inspect::Connection>& rows) {
-    for (const inspect::Connection& row : rows)
-      if (row.user == user && !row.state.starts_with("clos"))
-        close_connection(row.name, reason, [](bool) {}, nullptr);
-    done();
-  };
-  gather_.counts<inspect::Connection>(
-      {.asked = std::to_underlying(QueryKind::close_for_a_user), .name = user, .reason = reason},
-      legacy::connections, std::move(close_rest), std::move(on_unanswered));
 }
 
 void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Permission> done) {

@@ -13,6 +13,7 @@
 #include "broker/cluster/membership/departure.h"
 #include "broker/config/settings.h"
 #include "broker/inspect/inspector.h"
+#include "broker/inspect/node/client_listings.h"
 #include "broker/inspect/node/forecast/limit_forecasts.h"
 #include "broker/inspect/node/health_view.h"
 #include "broker/inspect/node/history/history_recorder.h"
@@ -39,16 +40,10 @@ class NodeInspector final : public inspect::Inspector {
 
   inspect::LocalNode& local_node() { return local_; }
   inspect::HistoryRecorder& recorder() { return recorder_; }
+  inspect::ClientListings& clients() { return clients_; }
   inspect::LinkBoard& link_board() { return links_; }
   // Collects the shutdown progress of all other reachable nodes.
   void collect_leaving(std::function<void(std::map<NodeId, cluster::Leaving>)> done);
-  // Closes a connection on any node. `done` receives whether it existed.
-  void close_connection(const std::string& name, const std::string& reason,
-                        std::function<void(bool)> done, inspect::OnUnanswered on_unanswered);
-  void close_connections_of(const std::string& user, const std::string& reason,
-                            std::function<void()> done, inspect::OnUnanswered on_unanswered);
-  // Whether a client without channels reads the stream. Error: 541, a node did not answer.
-  void has_subscriptions(const catalog::QueueInfo& stream, Done<bool> done);
   // Drains or revives any node. Error: 541.
   void set_drained(const std::string& node, bool drained, Done<void> done);
   // If vhosts or users have limits, queries the other nodes for their clients' usage, so that this
@@ -67,9 +62,15 @@ class NodeInspector final : public inspect::Inspector {
   void collect(const inspect::Scope& scope, inspect::Done<inspect::QueueMemory> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Exchange> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Binding> done) override;
-  void collect(const inspect::Scope& scope, inspect::Done<inspect::Connection> done) override;
-  void collect(const inspect::Scope& scope, inspect::Done<inspect::Channel> done) override;
-  void collect(const inspect::Scope& scope, inspect::Done<inspect::Consumer> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Connection> done) override {
+    clients_.collect(scope, std::move(done));
+  }
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Channel> done) override {
+    clients_.collect(scope, std::move(done));
+  }
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Consumer> done) override {
+    clients_.collect(scope, std::move(done));
+  }
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Permission> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Vhost> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::LogState> done) override {
@@ -115,9 +116,6 @@ class NodeInspector final : public inspect::Inspector {
               std::move_only_function<void(QueueIndex::Catalog, Chosen)> done);
   void fetch_rows(const QueueIndex::Catalog& catalog, const inspect::Scope& scope,
                   std::vector<QueueIndex::Queue> queues, inspect::Done<inspect::Queue> done);
-  template <typename Row>
-  void gather_clients(const inspect::Scope& scope, const Query& query, std::string released_kind,
-                      inspect::Done<Row> done);
   void add_counts(std::vector<inspect::Vhost> vhosts, const inspect::Scope& scope,
                   inspect::Done<inspect::Vhost> done);
   std::vector<inspect::Node> all_nodes(const std::vector<inspect::Node>& running) const;
@@ -130,6 +128,7 @@ class NodeInspector final : public inspect::Inspector {
   runtime::Scheduler& writer_;
   ScatterGather gather_{status_, wire_, worker_};
   inspect::LogListings logs_{settings_, status_, gather_, worker_};
+  inspect::ClientListings clients_{status_, gather_, logs_};
   inspect::SurveyCollector surveys_{status_, gather_, logs_, worker_};
   inspect::LinkBoard links_{worker_};
   QueueIndex index_;

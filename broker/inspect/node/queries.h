@@ -72,6 +72,8 @@ struct Query {
   static std::optional<Query> of(std::string_view text);
 };
 
+Query query_of(QueryKind asked, const inspect::Scope& scope);
+
 struct Answer {
   std::string node;
   std::vector<std::string> parts;  // each has encoded rows
