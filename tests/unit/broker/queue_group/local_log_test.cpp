@@ -63,6 +63,12 @@ class LocalLogTest : public testing::Test {
  protected:
   static constexpr std::size_t entry_bytes = 10'000, memory_bytes = 100'000;
 
+  // The jobs that the log leaves own the store that holds them.
+  void TearDown() override {
+    log.reset();
+    store->jobs.clear();
+  }
+
   static std::string data_of(std::uint64_t index) {
     return std::to_string(index) + std::string(entry_bytes, 'x');
   }

@@ -29,12 +29,14 @@ class FullOutput : public FrontendTest {
     client.send(1, amqp::BasicConsume{0, "q", "c", false, false, false, false, {}});
     EXPECT_TRUE(soon([&] { return pending() >= bound; }));
   }
-  // More than the bound of answers.
+  // More than the bound of answers. Encoding each request would outlast the heartbeat timeout under
+  // a sanitizer.
   static void ask(Client& client, int times) {
+    const std::string request =
+        Client::frame(1, amqp::QueueDeclare{0, "q", true, false, false, false, false, {}});
     std::string requests;
     for (int i = 0; i < times; ++i)
-      requests +=
-          Client::frame(1, amqp::QueueDeclare{0, "q", true, false, false, false, false, {}});
+      requests += request;
     client.send_raw(requests);
   }
   std::size_t pending() {
