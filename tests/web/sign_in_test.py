@@ -54,7 +54,15 @@ def test_the_warning_of_a_successful_request_is_shown(visitor):
     visitor.main.get_by_label("Show virtual host").select_option("shop")
     visitor.page.route("**/api/queues/**", add_warning, times=1)
     button(visitor.main, "CSV").click()
-    expect(visitor.page.locator('.toast[data-tone="warning"]')).to_contain_text("Take care")
+    toast = visitor.page.locator('.toast[data-tone="warning"]')
+    expect(toast).to_contain_text("Take care")
+
+    # The same warning of a repeated read stays dismissed.
+    button(toast, "Dismiss").click()
+    visitor.page.route("**/api/queues/**", add_warning, times=1)
+    with visitor.page.expect_download():
+        button(visitor.main, "CSV").click()
+    expect(toast).to_have_count(0)
 
 
 @pytest.mark.parametrize(("tag", "pages", "actions"), [

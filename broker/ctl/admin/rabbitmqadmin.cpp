@@ -115,8 +115,8 @@ class AdminRun {
     if (prefix.ends_with("api")) prefix.resize(prefix.size() - 3);  // version 2 includes it
     if (prefix.ends_with('/')) prefix.pop_back();
     const bool may_lack = line_.option("idempotently") == "true" && line_.verb != "declare";
-    return request(options_, {std::string(method), prefix + request_.path, body},
-                   {"Not found: " + request_.path, may_lack ? exit_ok : exit_data});
+    return request_with_warnings(options_, {std::string(method), prefix + request_.path, body},
+                                 {"Not found: " + request_.path, may_lack ? exit_ok : exit_data});
   }
 
   Answer send() const {

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cstdio>
 #include <set>
 #include <thread>
 
@@ -15,6 +16,18 @@ namespace {
 Call closing_call(const Options& options, const std::string& name) {
   return {"DELETE", path_of("connections", {name}) + "?reason=" + escape(options.arguments.back()),
           ""};
+}
+
+// A node that is declared dead keeps its clients if it is only cut off. That is no error, because
+// it cannot be told from a machine that is switched off.
+void warn_of_down_nodes(const Options& options) {
+  const boost::json::value nodes = peek(options, "/api/nodes?columns=name,running");
+  for (const boost::json::value& node : items_of(nodes))
+    if (display_text(node, "running") == "false")
+      fmt::print(stderr,
+                 "Warning: {} is down. If it only hangs or is cut off, its connections are still "
+                 "open, so run the command again when it is back\n",
+                 cell_text(boost::json::value(display_text(node, "name"))));
 }
 
 // Closes the connections whose `field` has that value. One that has already closed counts too.
@@ -31,14 +44,16 @@ int close_many(const Options& options, std::string_view field, const std::string
     const Call call = closing_call(options, display_text(connection, "name"));
     if (const int code = code_of(request(options, call, {"gone", exit_ok}, warnings))) return code;
   }
+  if (limit > 0 && closed == limit) warnings.clear();
   if (field == "node")
     std::erase_if(warnings,
                   [&](const std::string& text) { return !text.starts_with(value + " "); });
   if (!warnings.empty())
     return report(options, exit_unavailable,
-                  fmt::format("some connections may still be open: {}. Run the command again when "
-                              "the node answers or is declared dead",
-                              fmt::join(warnings, "; ")));
+                  fmt::format("{} connections were closed, but others may still be open: {}. Run "
+                              "the command again when the node answers",
+                              closed, fmt::join(warnings, "; ")));
+  if (field != "node") warn_of_down_nodes(options);
   return tell(options, fmt::format("Closed {} connections", closed), {{"closed", closed}});
 }
 

@@ -39,7 +39,8 @@ class ScatterGather {
 
   // Released nodes add nothing.
   template <typename Row>
-  void counts(const Query& query, inspect::Done<Row> done);
+  void counts(const Query& query, inspect::Done<Row> done,
+              inspect::OnUnanswered on_unanswered = nullptr);
   // Released nodes add their answer to `released_kind`.
   template <typename Row>
   void counts(const Query& query, std::string released_kind, inspect::Done<Row> done,
@@ -93,10 +94,12 @@ void ScatterGather::rows(const std::string& kind, inspect::Done<Row> done) {
 }
 
 template <typename Row>
-void ScatterGather::counts(const Query& query, inspect::Done<Row> done) {
-  ask(query, [done = std::move(done)](const Answers& got) mutable {
+void ScatterGather::counts(const Query& query, inspect::Done<Row> done,
+                           inspect::OnUnanswered on_unanswered) {
+  auto join = [done = std::move(done)](const Answers& got) mutable {
     done(joined<Row>(got.parts, inspect::Form::full));
-  });
+  };
+  ask(query, std::move(join), std::move(on_unanswered));
 }
 
 template <typename Row>

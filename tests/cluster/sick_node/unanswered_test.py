@@ -1,5 +1,7 @@
 """Listing or closing clients says so if a node has not answered."""
 
+import pika
+import pytest
 from diagnosing import api
 from operations import connect_without_heartbeats
 from sick_node_test import frozen
@@ -20,6 +22,10 @@ def test_responses_about_clients_name_a_frozen_node(nodes, flags):
         for method, path, status in [
                 ("GET", "connections", 200), ("GET", "channels", 200), ("GET", "consumers", 200),
                 ("GET", "connections/unknown", 404), ("GET", "channels/unknown", 404),
+                ("GET", "stream/consumers", 200), ("GET", "stream/publishers", 200),
+                ("GET", "stream/connections/%2F/unknown/consumers", 404),
+                ("GET", "connections/unknown/sessions", 404),
+                ("DELETE", "stream/connections/%2F/unknown", 404),
                 ("DELETE", "connections/unknown", 404),
                 ("DELETE", "connections/username/guest", 204)]:
             answer = api(one).ask(method, path)
@@ -36,18 +42,25 @@ def test_closing_fails_while_a_frozen_node_keeps_connections_of_the_user(nodes, 
     warning = f"{three.name} did not answer"
     with frozen(three, flags):
         said = one.ctl(*CLOSE, code=69)
-        assert warning in said and "Closed" not in said
-        wait_until(lambda: not api(one).get("connections"), what="the first connection to close")
+        assert warning in said and "1 connections were closed" in said
+        with pytest.raises(pika.exceptions.ConnectionClosedByBroker):
+            connections[0].channel()
+        wait_until(lambda: not api(one).get("connections"), what="the connection to end")
+        another = one.connect()
+        assert "Closed 1 connections" in one.ctl("close_all_connections", "--limit", 1, "why")
+        with pytest.raises(pika.exceptions.ConnectionClosedByBroker):
+            another.channel()
         one.ctl("close_all_connections", "--global", "only this node's")
     await_complete_listing(one)
     assert connections[1].channel().is_open
     assert "Closed 1 connections" in one.ctl(*CLOSE)
 
 
-def test_nodes_that_have_ended_have_no_clients_to_warn_about(nodes):
+def test_closing_succeeds_with_a_warning_if_nodes_are_down(nodes):
     """Without a quorum, they are not declared dead."""
     one, two, three = nodes
     two.kill()
     three.kill()
     await_complete_listing(one)
-    assert "Closed" in one.ctl(*CLOSE)
+    said = one.ctl(*CLOSE)
+    assert "Closed" in said and f"Warning: {three.name} is down" in said

@@ -175,17 +175,18 @@ void LogListings::add_readers(std::vector<LogState> states, Readers which, Done<
 
 template <typename Row>
 void LogListings::ask_clients(QueryKind kind, const Scope& scope, Done<Row> done) {
+  auto select = [scope, done = std::move(done)](std::vector<Row> rows) mutable {
+    std::erase_if(rows, [&](const Row& row) {
+      return (!scope.vhost.empty() && row.vhost != scope.vhost) ||
+             (!scope.queue.empty() && row.queue != scope.queue);
+    });
+    std::ranges::sort(rows, {}, [](const Row& row) {
+      return std::tie(row.vhost, row.queue, row.connection, row.id);
+    });
+    done(std::move(rows));
+  };
   gather_.counts<Row>({std::to_underlying(kind), scope.sampling.value_or(Sampling())},
-                      [scope, done = std::move(done)](std::vector<Row> rows) mutable {
-                        std::erase_if(rows, [&](const Row& row) {
-                          return (!scope.vhost.empty() && row.vhost != scope.vhost) ||
-                                 (!scope.queue.empty() && row.queue != scope.queue);
-                        });
-                        std::ranges::sort(rows, {}, [](const Row& row) {
-                          return std::tie(row.vhost, row.queue, row.connection, row.id);
-                        });
-                        done(std::move(rows));
-                      });
+                      std::move(select), scope.on_unanswered);
 }
 
 }  // namespace warren::inspect

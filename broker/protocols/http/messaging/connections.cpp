@@ -165,13 +165,15 @@ awaitable<Response> get_connections(inspect::Inspector& inspector, Request reque
 
 awaitable<Response> get_amqp10_sessions(inspect::Inspector& inspector, Request request) {
   const Visible visible = co_await Visible::of(inspector, request);
+  UnansweredNodes unanswered;
   inspect::Scope scope;
   scope.sessions_of = request.at("name");
+  scope.on_unanswered = unanswered.recorder();
   const auto rows = co_await collect<inspect::Connection>(inspector, scope);
   const auto found = std::ranges::find_if(rows, [&](const inspect::Connection& row) {
     return row.name == scope.sessions_of && visible.user(row.user);
   });
-  if (found == rows.end()) co_return not_found();
+  if (found == rows.end()) co_return unanswered.add_warnings(not_found());
   std::vector<inspect::Amqp10Session> sessions;
   if (const auto& details = found->amqp10.unsent) sessions = details->sessions;
   co_return co_await list_aside(inspector, request, std::move(sessions), amqp10_session_json);
@@ -197,11 +199,14 @@ awaitable<Response> delete_connection(Context& context, Request request) {
 
 awaitable<Response> delete_stream_connection(Context& context, Request request) {
   const Visible visible = co_await Visible::of(context.inspector, request);
-  const auto rows = co_await collect<inspect::Connection>(context.inspector, request.at("vhost"));
+  UnansweredNodes unanswered;
+  inspect::Scope scope(request.at("vhost"));
+  scope.on_unanswered = unanswered.recorder();
+  const auto rows = co_await collect<inspect::Connection>(context.inspector, scope);
   const auto is_named = [&](const inspect::Connection& row) {
     return row.name == request.at("name") && is_in_route(request, row) && visible.user(row.user);
   };
-  if (std::ranges::none_of(rows, is_named)) co_return not_found();
+  if (std::ranges::none_of(rows, is_named)) co_return unanswered.add_warnings(not_found());
   co_return co_await delete_connection(context, std::move(request));
 }
 

@@ -13,6 +13,7 @@
 #include "broker/protocols/http/background_listing.h"
 #include "broker/protocols/http/messaging/arguments.h"
 #include "broker/protocols/http/messaging/connections.h"
+#include "broker/protocols/http/messaging/unanswered_nodes.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/stats.h"
@@ -61,14 +62,16 @@ json::object stream_client_json(const inspect::LogSubscription& row,
 
 // Checks the connection or the stream that the path names, if it names one.
 awaitable<bool> has_stream_client_owner(Context& context, const Request& request,
-                                        const Visible& visible) {
+                                        const Visible& visible, UnansweredNodes& unanswered) {
   const std::string vhost = request.at("vhost");
   if (request.part.contains("stream")) {
     const auto catalog = context.catalog();
     co_return catalog && catalog->queue(vhost, request.at("stream")) != nullptr;
   }
   if (!request.part.contains("name")) co_return true;
-  const auto connections = co_await collect<inspect::Connection>(context.inspector, vhost);
+  inspect::Scope scope(vhost);
+  scope.on_unanswered = unanswered.recorder();
+  const auto connections = co_await collect<inspect::Connection>(context.inspector, scope);
   co_return std::ranges::any_of(connections, [&](const inspect::Connection& row) {
     return row.name == request.at("name") && row.protocol == inspect::log_client_protocol &&
            visible.user(row.user);
@@ -78,17 +81,20 @@ awaitable<bool> has_stream_client_owner(Context& context, const Request& request
 template <typename Row>
 awaitable<Response> get_stream_clients(Context& context, Request request) {
   const Visible visible = co_await Visible::of(context.inspector, request);
-  if (!co_await has_stream_client_owner(context, request, visible)) co_return not_found();
+  UnansweredNodes unanswered;
+  if (!co_await has_stream_client_owner(context, request, visible, unanswered))
+    co_return unanswered.add_warnings(not_found());
   const metrics::Moments moments{metrics::period_at(runtime::wall_ms_now())};
   inspect::Scope scope(request.at("vhost"), inspect::Sampling{.flow = moments});
   scope.queue = request.at("stream");
+  scope.on_unanswered = unanswered.recorder();
   auto rows = co_await collect<Row>(context.inspector, scope);
   std::erase_if(rows, [&, name = request.at("name")](const Row& row) {
     return !visible.user(row.user) || (!name.empty() && row.connection != name);
   });
-  co_return co_await list_aside(
-      context.inspector, request, std::move(rows),
-      [moments](const Row& row) { return stream_client_json(row, moments); });
+  co_return unanswered.add_warnings(
+      co_await list_aside(context.inspector, request, std::move(rows),
+                          [moments](const Row& row) { return stream_client_json(row, moments); }));
 }
 
 }  // namespace

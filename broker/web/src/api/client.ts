@@ -39,7 +39,10 @@ export const withExactNames = (path: string) => withQuery(path, { escape_bytes: 
 
 let reportWarning: (text: string) => void = () => {};
 
-/** Sets the function that receives the warning of a successful request. */
+// Pages repeat their requests, and a warning that was dismissed must not return with each one.
+const warningsOfReads = new Set<string>();
+
+/** Sets the function that receives the warnings of responses. */
 export function onWarning(listener: (text: string) => void) {
   reportWarning = listener;
 }
@@ -53,9 +56,12 @@ export async function fetchApi(path: string, options: RequestInit = {}): Promise
       : "Check that it is running.";
     throw new Error(`The node did not answer. ${advice}`);
   });
-  if (!response.ok) throw new ApiError(response.status, await response.json().catch(() => null));
   const warning = response.headers.get("Warren-Warning");
-  if (warning) reportWarning(headerAsUtf8(warning));
+  if (warning && (options.method || !warningsOfReads.has(warning))) {
+    if (!options.method) warningsOfReads.add(warning);
+    reportWarning(headerAsUtf8(warning));
+  }
+  if (!response.ok) throw new ApiError(response.status, await response.json().catch(() => null));
   return response;
 }
 
