@@ -78,7 +78,8 @@ class Quickstart(unittest.TestCase):
         done = self.start()
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn(f"amqp://guest:guest@localhost:{self.base}/", done.stdout)
-        self.assertIn(f"any of the ports {self.base}, {self.base + 1}, {self.base + 2}", done.stdout)
+        self.assertIn(f"any of the ports {self.base}, {self.base + 1}, {self.base + 2}",
+                      done.stdout)
         self.assertIn(self.data, done.stdout)
         self.assertEqual(self.states(), ["serving"] * 3)
         third = self.nodes()[2]
