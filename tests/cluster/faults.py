@@ -86,8 +86,7 @@ class Fault:
         survival_load.replicas_agree(cluster)
         return {
             "confirm_gap": checks.survivors_gap(published, lambda r: r.confirm_times, blows),
-            "delivery_gap": checks.survivors_gap(
-                consumed, lambda r: [delivery.at for delivery in r.deliveries], blows),
+            "delivery_gap": checks.survivors_gap(consumed, lambda r: r.arrival_times(), blows),
             "confirmed": sum(len(report.confirmed) for report in published),
             "delivered": sum(len(report.deliveries) for report in consumed),
             "broken": broken,

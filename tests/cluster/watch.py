@@ -47,8 +47,7 @@ class Watch:
             channel.exchange_delete(self.name)
         return {
             "confirm_gap": checks.survivors_gap(published, lambda r: r.confirm_times, blows),
-            "delivery_gap": checks.survivors_gap(
-                consumed, lambda r: [delivery.at for delivery in r.deliveries], blows),
+            "delivery_gap": checks.survivors_gap(consumed, lambda r: r.arrival_times(), blows),
             "broken": checks.all_checks(published, consumed, blows)
             + checks.nobody_was_disturbed_before(published + consumed, blows[0].begin),
             "confirmed": sum(len(report.confirmed) for report in published),

@@ -63,6 +63,11 @@ class ConsumerReport:
     committed: list = dataclasses.field(default_factory=list)
     connections: list = dataclasses.field(default_factory=list)
     cancelled: list = dataclasses.field(default_factory=list)  # when
+    # When pika rejected a delivery that arrived between basic.cancel and cancel-ok.
+    rejected: list = dataclasses.field(default_factory=list)
+
+    def arrival_times(self):
+        return [delivery.at for delivery in self.deliveries] + self.rejected
 
 
 class Progress(ctypes.Structure):
@@ -362,6 +367,14 @@ class RotatingConsumer(Consumer):
         super().on_channel(channel)
         self.rotating = False
         self.began = time.monotonic()
+        reject = channel.basic_reject
+
+        # Rejecting a whole window can take pika half a second, which is no pause of the broker.
+        def record_and_reject(*arguments):
+            self.report.rejected.append(time.monotonic())
+            reject(*arguments)
+
+        channel.basic_reject = record_and_reject
 
     def pause(self):
         due = time.monotonic() - self.began > self.PERIOD if self.channel else False
