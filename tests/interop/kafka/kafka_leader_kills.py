@@ -19,7 +19,9 @@ class Load:
     """Each record's value is its number within its partition, which must also be its offset."""
 
     def __init__(self, cluster: KafkaCluster, topic: str) -> None:
-        self.servers = {"bootstrap.servers": cluster.bootstrap_servers()}
+        # Each node is killed again before librdkafka resets its backoff, which would reach 10 s.
+        self.servers = {"bootstrap.servers": cluster.bootstrap_servers(),
+                        "reconnect.backoff.max.ms": 500}
         self.topic = topic
         self.stop = threading.Event()
         self.sent = 0  # to each partition
