@@ -96,8 +96,11 @@ def test_needs_no_login_on_the_nodes_own_machine(cluster):
     assert refused.returncode != 0, "guest is no user here, and a port alone is any node's"
 
 
-def test_a_copied_configuration_takes_nobodys_place(cluster, tmp_path):
-    original = cluster.node(2)
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_a_copied_configuration_takes_nobodys_place(cluster, tmp_path, role):
+    leader = wait_until(lambda: rows(cluster, 1, "list_groups")[0]["leader"], what="a leader")
+    number = cluster.number_of(leader) if role == "leader" else cluster.number_of(leader) % 3 + 1
+    original = cluster.node(number)
     copy = tmp_path / "warren.conf"
     shutil.copy(original["directory"] + "/warren.conf", copy)
     server = next(path for path in (cluster.programs / "broker/warren-server",
@@ -117,8 +120,8 @@ def test_a_copied_configuration_takes_nobodys_place(cluster, tmp_path):
     assert second.returncode == 1
     assert f"is already running at 127.0.0.1:{original['cluster_port']}" in said
     assert "registered with the cluster" not in said
-    assert "declared this node dead" not in cluster.log(2)
-    assert ready(cluster, 2) == (200, "")
+    assert "declared this node dead" not in cluster.log(number)
+    assert ready(cluster, number) == (200, "")
 
 
 @pytest.mark.timing

@@ -34,8 +34,10 @@ std::vector<peers::PeerAddress> addresses_of(const proto::RegisterReply& reply) 
 void send_registration(peers::Wire& wire, const std::string& address,
                        const proto::RegisterRequest& request, RegisterDone done, int hops) {
   // Call this node by its id, because its host name may still resolve to its former address.
+  // A joining node has no id, and the leader at its address can be another process.
+  const NodeId self(request.node().node());
   const peers::Where whom =
-      address == request.node().address() ? peers::Where(NodeId(request.node().node())) : address;
+      self && address == request.node().address() ? peers::Where(self) : address;
   auto replied = [&wire, request, hops, done = std::move(done)](const auto& reply) {
     if (!reply || reply->leader_address().empty() || hops == 1) return done(reply);
     const auto or_this = [reply, done](const auto& next) { done(next ? next : reply); };
