@@ -4,6 +4,7 @@
 #include <openssl/pem.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/json/serialize.hpp>
 
 #include "broker/auth/password.h"
@@ -89,6 +90,19 @@ std::vector<std::string> algorithms_of(const json::value& jwk) {
   return {};
 }
 
+bool has_truncated_parameter(const json::value& jwk) {
+  return std::ranges::any_of(
+      std::array{"n", "e", "d", "p", "q", "dp", "dq", "qi", "x", "y", "k"},
+      [&](const char* name) { return is_truncated_base64(json_util::text_at(jwk, name)); });
+}
+
+// cjose 0.6.2 compares a whole digest with the signature before it checks the signature's length.
+bool is_short_hmac(const Token& token) {
+  const std::string& name = token.algorithm;
+  const std::size_t digest_bytes = name == "HS256" ? 32 : name == "HS384" ? 48 : 64;
+  return name.starts_with("HS") && token.signature_bytes < digest_bytes;
+}
+
 }  // namespace
 
 Result<SigningKey> SigningKey::from_jwk(const json::value& jwk) {
@@ -98,6 +112,7 @@ Result<SigningKey> SigningKey::from_jwk(const json::value& jwk) {
     std::erase_if(key.algorithms_, [&](const std::string& name) { return name != only; });
   if (key.algorithms_.empty() || json_util::text_at(jwk, "use") == "enc")
     return refusal("expected an RSA, EC or HMAC key for signatures");
+  if (has_truncated_parameter(jwk)) return refusal("the key is malformed");
   const std::string text = json::serialize(jwk);
   cjose_err error{};
   key.key_.reset(cjose_jwk_import(text.data(), text.size(), &error), cjose_jwk_release);
@@ -120,7 +135,8 @@ Result<void> SigningKey::verify(const Token& token) const {
   if (std::ranges::count(algorithms_, token.algorithm) == 0)
     return refusal("the token's algorithm {} does not fit its key", token.algorithm);
   cjose_err error{};
-  const bool is_valid = cjose_jws_verify(token.signed_data.get(), key_.get(), &error);
+  const bool is_valid =
+      !is_short_hmac(token) && cjose_jws_verify(token.signed_data.get(), key_.get(), &error);
   ERR_clear_error();
   if (!is_valid) return refusal("the token's signature is wrong");
   return {};

@@ -5,6 +5,7 @@
 
 #include "broker/auth/password.h"
 #include "broker/auth_backends/refusal.h"
+#include "broker/config/values.h"
 #include "broker/json/fields.h"
 
 namespace warren::auth_backends {
@@ -26,7 +27,15 @@ boost::json::value header_of_token(std::string_view text) {
   return decode_token_part(text.substr(0, text.find('.')));
 }
 
+std::size_t base64_digits(std::string_view text) {
+  return std::min(text.size(), text.find('='));
+}
+
 }  // namespace
+
+bool is_truncated_base64(std::string_view text) {
+  return base64_digits(text) % 4 == 1;
+}
 
 bool looks_like_token(std::string_view text) {
   return text.size() <= max_token_bytes && std::ranges::count(text, '.') == 2 &&
@@ -40,6 +49,8 @@ Result<Token> Token::parse(std::string_view text) {
   if (json_util::text_at(header, "alg") == "none") return refusal("the token is not signed");
   if (!json_util::member(header, "crit").is_null())
     return refusal("the token needs an extension (crit) that is not supported");
+  const auto parts = config::split(text, '.');
+  if (std::ranges::any_of(parts, is_truncated_base64)) return refusal("the token is malformed");
   cjose_err error{};
   Token token{{cjose_jws_import(text.data(), text.size(), &error), cjose_jws_release}};
   std::uint8_t* payload = nullptr;
@@ -52,6 +63,7 @@ Result<Token> Token::parse(std::string_view text) {
       cjose_header_get(cjose_jws_get_protected(token.signed_data.get()), "alg", &error);
   token.algorithm = algorithm == nullptr ? "" : algorithm;
   token.key_id = json_util::text_at(header, "kid");
+  token.signature_bytes = base64_digits(text.substr(text.rfind('.') + 1)) * 3 / 4;
   token.claims = json_util::parsed({reinterpret_cast<const char*>(payload), size});
   if (!token.claims.is_object()) return refusal("the token's claims are not a JSON object");
   return token;

@@ -1,6 +1,6 @@
 // OAuth 2 scopes. The input's lines are a pattern, a name, a vhost and a claim. The matcher must
 // agree with a plain reference, and no claim may act as a wildcard. The whole input is also read as
-// a token, and as a token's claims.
+// a token, as a token's claims, and as a signing key.
 #include <cstddef>
 #include <cstdint>
 #include <set>
@@ -8,6 +8,7 @@
 
 #include "broker/auth_backends/oauth2/claims.h"
 #include "broker/auth_backends/oauth2/scopes.h"
+#include "broker/auth_backends/oauth2/signing_key.h"
 #include "broker/auth_backends/oauth2/token.h"
 #include "broker/base/check.h"
 #include "broker/config/values.h"
@@ -64,7 +65,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   lines.resize(4);
   const auto line = [&](std::size_t number) { return std::string(lines[number].substr(0, 255)); };
   check_sample({line(0), line(1), line(2), line(3)});
-  if (const auto token = auth_backends::Token::parse(text)) CHECK(token->claims.is_object());
+  if (const auto token = auth_backends::Token::parse(text)) {
+    static const auto key =
+        auth_backends::SigningKey::from_jwk({{"kty", "oct"}, {"k", "bm8gaW5wdXQgaGFzIHRoaXM"}});
+    CHECK(token->claims.is_object() && !key->verify(*token));
+  }
+  if (const auto key = auth_backends::SigningKey::from_jwk(json_util::parsed(text)))
+    CHECK(!key->verify(*auth_backends::Token::parse("eyJhbGciOiJFUzI1NiJ9.e30.AAAA")));
   const config::ResourceServer server{.id = "r", .type = "t", .additional_scopes_key = "a.b"};
   if (const auto user = auth_backends::identity_from_claims(json_util::parsed(text), server, 0))
     CHECK(!user->name.empty() && user->authorizer->check_now({"/"}).has_value());

@@ -224,6 +224,8 @@ def test_invalid_tokens_are_refused_and_not_logged(node: Node, provider: OidcPro
             (f"{header}.{claims}.AA", "signature is wrong"),
             (f"{header}.{claims}.", "token"),
             (f"{header}..{signature}", "token"),
+            (f"{header}.AAAAA==.{signature}", "malformed"),
+            (f"{header}.{claims}.A=", "malformed"),
             (provider.token(audience="shop"), "audience"),
             (altered(provider, aud=None), "audience"),
             (altered(provider, aud=["rabbitmq", "staging"]), "audience"),
@@ -368,6 +370,8 @@ def test_configured_keys_and_an_untrusted_provider(provider: OidcProvider, tmp_p
         for secret, code in ((b"abc", 200), (b"a label", 403)):
             token = altered(provider, {"alg": "HS256", "kid": "extra"}, secret)
             assert login(node, "", token) == code
+        whole = altered(provider, {"alg": "HS256", "kid": None}, b"hush")
+        assert "signature is wrong" in refusal(node, "", whole[:-4])
         assert "auth_oauth2.algorithms" in refusal(node, "", provider.token(alg="PS256"))
         assert "certificate" in refusal(node, "", provider.token())
         assert "hush" not in ctl(node, "environment")
@@ -378,6 +382,7 @@ def test_unusable_keys_stop_the_start(provider: OidcProvider, tmp_path: Path) ->
     for key, value, reason in [("issuer", "http://idp.invalid", "use an https URL"),
                                ("signing_keys.a", weak, "at least 2048 bits"),
                                ("signing_keys.a", tmp_path / "absent", "signing_keys.a"),
+                               ("signing_keys.a", '{"kty":"oct","k":"AAAAA=="}', "malformed"),
                                ("https.cacertfile", tmp_path / "absent", "absent")]:
         assert reason in failed_start({**provider.settings(), f"auth_oauth2.{key}": value})
 
