@@ -4,7 +4,6 @@
 #include <openssl/pem.h>
 
 #include <algorithm>
-#include <array>
 #include <boost/json/serialize.hpp>
 
 #include "broker/auth/password.h"
@@ -90,10 +89,21 @@ std::vector<std::string> algorithms_of(const json::value& jwk) {
   return {};
 }
 
-bool has_truncated_parameter(const json::value& jwk) {
-  return std::ranges::any_of(
-      std::array{"n", "e", "d", "p", "q", "dp", "dq", "qi", "x", "y", "k"},
-      [&](const char* name) { return is_truncated_base64(json_util::text_at(jwk, name)); });
+// Null if the key is malformed. cjose gets no private parameters, because it leaks incomplete ones.
+std::shared_ptr<cjose_jwk_t> import_for_verifying(const json::value& jwk) {
+  json::object needed{{"kty", json_util::text_at(jwk, "kty")},
+                      {"crv", json_util::text_at(jwk, "crv")}};
+  for (const char* name : {"n", "e", "x", "y", "k"}) {
+    const std::string value = json_util::text_at(jwk, name);
+    if (is_truncated_base64(value)) return nullptr;
+    needed[name] = value;
+  }
+  const std::string text = json::serialize(needed);
+  cjose_err error{};
+  cjose_jwk_t* key = cjose_jwk_import(text.data(), text.size(), &error);
+  ERR_clear_error();
+  if (key == nullptr) return nullptr;
+  return {key, cjose_jwk_release};
 }
 
 // cjose 0.6.2 compares a whole digest with the signature before it checks the signature's length.
@@ -112,12 +122,9 @@ Result<SigningKey> SigningKey::from_jwk(const json::value& jwk) {
     std::erase_if(key.algorithms_, [&](const std::string& name) { return name != only; });
   if (key.algorithms_.empty() || json_util::text_at(jwk, "use") == "enc")
     return refusal("expected an RSA, EC or HMAC key for signatures");
-  if (has_truncated_parameter(jwk)) return refusal("the key is malformed");
-  const std::string text = json::serialize(jwk);
-  cjose_err error{};
-  key.key_.reset(cjose_jwk_import(text.data(), text.size(), &error), cjose_jwk_release);
-  ERR_clear_error();
+  key.key_ = import_for_verifying(jwk);
   if (!key.key_) return refusal("the key is malformed");
+  cjose_err error{};
   if (json_util::text_at(jwk, "kty") == "RSA" &&
       cjose_jwk_get_keysize(key.key_.get(), &error) < min_rsa_bits)
     return refusal("an RSA key needs at least {} bits", min_rsa_bits);
