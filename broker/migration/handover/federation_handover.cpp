@@ -164,7 +164,7 @@ Outcome<> FederationHandover::run(const std::string& vhost, const std::string& e
 }
 
 Outcome<std::set<std::string>> FederationHandover::finish() {
-  const Outcome<json::value> parameters = context_.source.api.get("parameters");
+  const Outcome<json::value> parameters = get_if_present(context_.source.api, "parameters");
   if (!parameters) return std::unexpected(parameters.error());
   std::set<std::string> vhosts;
   for (const json::value& row : items_of(*parameters)) {

@@ -99,7 +99,7 @@ json::value upstream_successor(const HandoverContext& context, json::value row) 
 Outcome<LinkSurvey> LinkSurvey::of(const HandoverContext& context, const std::string& vhost,
                                    const json::array& policies, bool is_imported) {
   const Api& api = context.source.api;
-  const Outcome<json::value> parameters = api.get("parameters");
+  const Outcome<json::value> parameters = get_if_present(api, "parameters");
   if (!parameters) return std::unexpected(parameters.error());
   const Outcome<json::value> links = get_if_present(api, "federation-links/" + escaped(vhost));
   if (!links) return std::unexpected(links.error());
