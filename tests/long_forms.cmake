@@ -18,10 +18,17 @@ warren_test(manual_other_languages PYTEST manual/other_languages_test.py SHARDS 
   PROPERTIES DEPENDS clients_all)
 
 # Only these check what a cluster refuses below feature level 4.
+file(GLOB member_tests CONFIGURE_DEPENDS cluster/members/*_test.py)
+foreach(path IN LISTS member_tests)
+  file(STRINGS ${path} uses REGEX released_server)
+  if(uses)
+    list(APPEND with_a_release ${path})
+  endif()
+endforeach()
 foreach(level 1 2 3)
   set(release SHARDS old-releases ENV WARREN_TEST_RELEASED_LEVEL=${level})
   warren_test(mixed_versions_level_${level} SCRIPT cluster/mixed_versions.py ${release})
-  warren_test(members_level_${level} PYTEST cluster/members ${release})
+  warren_test(members_level_${level} PYTEST ${with_a_release} ${release})
 endforeach()
 foreach(suite diagnosis history transitions)
   warren_test(${suite}_level_3 PYTEST cluster/${suite} -k "released or upgrade"
