@@ -17,7 +17,7 @@ warren_test(clients_all SCRIPT interop/clients/run.py SHARDS clients)
 warren_test(manual_other_languages PYTEST manual/other_languages_test.py SHARDS clients
   PROPERTIES DEPENDS clients_all)
 
-# Only these check what a cluster refuses below feature level 4.
+# The other tests of members do not depend on the release.
 file(GLOB member_tests CONFIGURE_DEPENDS cluster/members/*_test.py)
 foreach(path IN LISTS member_tests)
   file(STRINGS ${path} uses REGEX released_server)
@@ -25,6 +25,7 @@ foreach(path IN LISTS member_tests)
     list(APPEND with_a_release ${path})
   endif()
 endforeach()
+# Only these check what a cluster refuses below feature level 4.
 foreach(level 1 2 3)
   set(release SHARDS old-releases ENV WARREN_TEST_RELEASED_LEVEL=${level})
   warren_test(mixed_versions_level_${level} SCRIPT cluster/mixed_versions.py ${release})

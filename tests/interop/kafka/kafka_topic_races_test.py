@@ -46,7 +46,8 @@ def race(cluster, api, connect, route, user, pattern):
     channel.queue_declare(f"{user}-7", durable=True)
     channel.exchange_declare(f"{user}-7")
     with KafkaClient(cluster.kafka_address(leader)) as kafka, ThreadPoolExecutor() as threads:
-        # The pauses only make the race likely, and are shorter than an election timeout.
+        # Listing the groups would wait for the frozen nodes until the leader steps down. So these
+        # pauses make the race likely, and the caller repeats one that has the other order.
         with without_commits(cluster, leader):
             kafka.send(CREATE_TOPICS, 2, topics=[{"name": topic, "partitions": 1}])
             time.sleep(0.1)
@@ -54,6 +55,7 @@ def race(cluster, api, connect, route, user, pattern):
             time.sleep(0.1)
         error = declared.exception()
         is_created = kafka.receive().topics[0].error == 0
+    api.do("DELETE", f"users/{user}")
     code = error.reply_code if error else 200
     return code if is_created and code != 404 else None
 
