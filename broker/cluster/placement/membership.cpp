@@ -104,16 +104,19 @@ std::optional<raft::Configuration> promotion(const raft::Configuration& current,
 }
 
 // Voters that the catalog no longer wants and that cannot help a quorum. One whose node has a new
-// disk is gone for certain, however recently it answered.
+// disk is gone for certain, however recently it answered. One that merely lags does not count: the
+// group would be left with two voters, and could not recover from the loss of either's disk.
 Members failed_voters(const raft::Configuration& current,
-                      std::span<const catalog::MemberAssignment> desired, const auto& is_in_sync) {
+                      std::span<const catalog::MemberAssignment> desired,
+                      std::span<const raft::MemberId> down, const auto& is_in_sync) {
   Members failed;
   for (raft::MemberId voter : current.voters) {
     const auto own =
         std::ranges::find(desired, NodeId(voter.node), &catalog::MemberAssignment::node);
     const bool has_seat = own != desired.end();
     if (has_seat && own->voter && member_of(*own) == voter) continue;
-    if (!is_in_sync(voter) || (has_seat && own->disk.value != voter.disk)) failed.push_back(voter);
+    const bool is_down = std::ranges::find(down, voter) != down.end() && !is_in_sync(voter);
+    if (is_down || (has_seat && own->disk.value != voter.disk)) failed.push_back(voter);
   }
   return failed;
 }
@@ -154,7 +157,8 @@ bool has_caught_up(std::span<const raft::MemberProgress> progress, raft::MemberI
 MembershipStep next_membership_step(const raft::Configuration& current,
                                     std::span<const catalog::MemberAssignment> desired,
                                     std::span<const raft::MemberProgress> progress,
-                                    raft::MemberId self, raft::Index commit) {
+                                    raft::MemberId self, raft::Index commit,
+                                    std::span<const raft::MemberId> down) {
   const raft::Configuration wanted = configuration_of(desired);
   const auto is_in_sync = [&](raft::MemberId member) {
     return member == self || has_caught_up(progress, member, commit);
@@ -167,7 +171,7 @@ MembershipStep next_membership_step(const raft::Configuration& current,
   if (auto next = promotion(current, wanted, progress, commit)) {
     // Beside a failed voter the newcomer would be needed for every quorum, and its failure would
     // stop the healthy members. So the failed voter goes first.
-    Members failed = failed_voters(current, desired, is_in_sync);
+    Members failed = failed_voters(current, desired, down, is_in_sync);
     std::erase(failed, self);
     if (!failed.empty()) next = demotion(current, wanted, failed, is_in_sync);
     if (next) return ProposeConfiguration{std::move(*next)};

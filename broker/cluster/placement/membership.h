@@ -29,9 +29,11 @@ struct HandOver {
 using MembershipStep = std::variant<std::monostate, ProposeConfiguration, HandOver>;
 
 // `progress`: as the leader `self` sees the members; `commit`: its commit index of a moment ago.
+// `down`: the voters whose nodes the catalog has declared dead, or lists with another disk.
 MembershipStep next_membership_step(const raft::Configuration& current,
                                     std::span<const catalog::MemberAssignment> desired,
                                     std::span<const raft::MemberProgress> progress,
-                                    raft::MemberId self, raft::Index commit);
+                                    raft::MemberId self, raft::Index commit,
+                                    std::span<const raft::MemberId> down = {});
 
 }  // namespace warren::cluster

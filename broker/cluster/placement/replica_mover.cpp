@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "broker/cluster/placement/membership.h"
 #include "broker/runtime/log.h"
@@ -133,8 +134,14 @@ void ReplicaMover::move_members(const catalog::GroupInfo& info, const raft::Stat
   if (!status.configuration_committed) return;
   raft::Driver& driver = with_.groups.driver();
   const raft::GroupId id = raft_id(info.id);
-  const MembershipStep step = next_membership_step(
-      status.configuration, info.desired, progress_of(info.id), status.leader, lead.at_last_round);
+  std::vector<raft::MemberId> down = status.configuration.voters;
+  std::erase_if(down, [this](raft::MemberId voter) {
+    const catalog::NodeInfo* node = catalog().node(NodeId(voter.node));
+    return node != nullptr && !node->away() && node->disk.value == voter.disk;
+  });
+  const MembershipStep step =
+      next_membership_step(status.configuration, info.desired, progress_of(info.id), status.leader,
+                           lead.at_last_round, down);
   if (const auto* change = std::get_if<ProposeConfiguration>(&step)) {
     const raft::Configuration& next = change->configuration;
     if (driver.propose_configuration(id, next).outcome != raft::ProposeOutcome::proposed) return;

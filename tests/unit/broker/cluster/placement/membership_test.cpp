@@ -95,11 +95,15 @@ TEST(Membership, AMoveAddsFirstUnlessTheOldVoterHasFailed) {
   const std::vector desired{assignment(1), assignment(2), assignment(4, 9)};
   const raft::Configuration current{{member(1), member(2), member(3)}, {member(4, 9)}};
   std::vector known{progress(member(2), 5), progress(member(3), 5), progress(member(4, 9), 5)};
-  EXPECT_EQ(proposed(next_membership_step(current, desired, known, member(1), raft::Index(5))),
-            (raft::Configuration{{member(1), member(2), member(3), member(4, 9)}, {}}));
+  const auto next = [&](const std::vector<raft::MemberId>& down) {
+    return proposed(next_membership_step(current, desired, known, member(1), raft::Index(5), down));
+  };
+  const raft::Configuration four{{member(1), member(2), member(3), member(4, 9)}, {}};
+  EXPECT_EQ(next({}), four);
+  EXPECT_EQ(next({member(3)}), four) << "it is back, and has not registered yet";
   known[1].recently_active = false;
-  EXPECT_EQ(proposed(next_membership_step(current, desired, known, member(1), raft::Index(5))),
-            (raft::Configuration{{member(1), member(2)}, {member(4, 9)}}));
+  EXPECT_EQ(next({}), four) << "it may be silent for a moment only";
+  EXPECT_EQ(next({member(3)}), (raft::Configuration{{member(1), member(2)}, {member(4, 9)}}));
 }
 
 TEST(Membership, NobodyIsPromotedWhileAFailedVoterCannotBeRemoved) {
