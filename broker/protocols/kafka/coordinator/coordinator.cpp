@@ -64,15 +64,18 @@ struct Coordinator::Listing {
 void Coordinator::join(GroupKey key, group_action::Join join, std::uint64_t retention_ms,
                        OnJoined done, std::function<void()> on_stored) {
   MemberQuery query{MemberQuery::Kind::join, key, join.member};
-  channel_.send({std::move(key), std::move(join), retention_ms},
-                [this, query = std::move(query), done = std::move(done),
-                 on_stored = std::move(on_stored)](GroupOutcome outcome) {
-                  if (outcome.error != ErrorCode::none) return done({outcome.error}, false);
-                  if (on_stored) on_stored();
-                  ask_member(query, [done, outcome](MemberAnswer answer) {
-                    done(std::move(answer), outcome.value == group_action::Join::keeps_assignment);
-                  });
-                });
+  const bool is_new_instance = join.is_new && join.member.instance_id;
+  GroupCommand command{std::move(key), std::move(join), retention_ms};
+  if (is_new_instance && channel_.catalog().allows(group_extensions_level))
+    command.checks_new_instance = true;
+  channel_.send(std::move(command), [this, query = std::move(query), done = std::move(done),
+                                     on_stored = std::move(on_stored)](GroupOutcome outcome) {
+    if (outcome.error != ErrorCode::none) return done({outcome.error}, false);
+    if (on_stored) on_stored();
+    ask_member(query, [done, outcome](MemberAnswer answer) {
+      done(std::move(answer), outcome.value == group_action::Join::keeps_assignment);
+    });
+  });
 }
 
 void Coordinator::sync(GroupKey key, group_action::Sync sync, OnSynced done,

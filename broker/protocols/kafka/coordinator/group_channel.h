@@ -51,8 +51,8 @@ class GroupChannel final : private service::GroupSink {
   ~GroupChannel() override;
 
   const catalog::Snapshot& catalog() const { return *ports_.definitions.catalog(); }
-  // Sets the command's last three fields, and resolves write conflicts. After the time limit, the
-  // error is coordinator_not_available, and the command may still be applied.
+  // Sets `catalog_index`, `connection` and `seen`, and resolves write conflicts. After the time
+  // limit, the error is coordinator_not_available, and the command may still be applied.
   void send(GroupCommand command, OnOutcome done);
   void send_to(GroupId host, GroupCommand command, OnOutcome done);
   // After the time limit, the outcome is timed_out.

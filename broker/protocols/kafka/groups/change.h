@@ -23,6 +23,7 @@ struct Change {
   std::uint64_t& counter;
   std::uint64_t writer = 0;  // identifies the sender's connection in the cluster
   std::uint64_t seen = 0;
+  bool checks_new_instance = false;
   std::size_t room_bytes = 0;  // by which the group may grow
   // Receives the numbers of the members whose session timeouts start again.
   std::vector<std::uint64_t> renewed{};

@@ -250,9 +250,12 @@ struct GroupCommand {
   CatalogIndex catalog_index{};    // of the catalog in which the sender found its streams
   std::uint64_t connection = 0;    // unique within the sender's session
   std::uint64_t seen = 0;          // see Change::may_replace()
+  // For a Join: see Membership::may_add_instance(). It needs group_extensions_level.
+  std::optional<bool> checks_new_instance{};
 
   static void fields(auto& self, auto& io) {
     io(self.key, self.action, self.retention_ms, self.catalog_index, self.connection, self.seen);
+    io.trailing(self.checks_new_instance);
   }
 };
 

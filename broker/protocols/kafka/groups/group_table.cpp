@@ -154,6 +154,7 @@ Group::Applied GroupTable::apply_to(Group& group, GroupCommand command,
                 .counter = counter_,
                 .writer = writer_id(context.session, command.connection),
                 .seen = command.seen,
+                .checks_new_instance = command.checks_new_instance.value_or(false),
                 .room_bytes = memory_.room_for(group, command.action)};
   memory_.remove(group);
   const Group::Applied applied = group.apply(std::move(command), change);

@@ -64,6 +64,7 @@ GroupOutcome Membership::join(Join join, Change& change) {
     if (is_pending) return {ErrorCode::unknown_member_id};
     if (const std::string* old_id = id_of_instance(*join.member.instance_id))
       return replace_instance(std::string(*old_id), std::move(join), change);
+    if (!may_add_instance(change)) return {write_conflict};
   }
   if (!is_pending && members_.size() + pending_.size() >= group_limits::members)
     return {ErrorCode::group_max_size_reached};
@@ -94,6 +95,13 @@ const std::string* Membership::id_of_instance(std::string_view instance_id) cons
   for (const auto& [id, member] : members_)
     if (member.instance_id && *member.instance_id == instance_id) return &id;
   return nullptr;
+}
+
+// A delayed join would fence a successor that was removed, but does not know that yet. A removal
+// starts a timer or a generation, so the client must have been waiting after the latest of these.
+bool Membership::may_add_instance(const Change& change) const {
+  return !change.checks_new_instance ||
+         (change.seen != 0 && change.seen >= std::max(generation_start_, timer_.number));
 }
 
 GroupOutcome Membership::add_pending(const Join& join, Change& change) {

@@ -144,6 +144,7 @@ class Membership {
   bool is_common(const MemberProtocol& protocol) const;
   bool has_room(std::size_t old_bytes, std::size_t new_bytes, const Change& change) const;
   const std::string* id_of_instance(std::string_view instance_id) const;
+  bool may_add_instance(const Change& change) const;
   GroupOutcome add_pending(const Join& join, Change& change);
   GroupOutcome add_member(Join join, Change& change);
   GroupOutcome rejoin(Join join, Change& change);

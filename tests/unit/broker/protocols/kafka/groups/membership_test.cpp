@@ -270,6 +270,27 @@ TEST_F(KafkaMembers, ADelayedJoinOfAnotherConnectionFencesNobody) {
   EXPECT_EQ(run(request("x/1"), refused.value).error, none);
 }
 
+TEST_F(KafkaMembers, ADelayedJoinDoesNotFenceASuccessorThatHasTimedOut) {
+  const auto checked_join = [this](const std::string& id, std::uint64_t seen) {
+    return apply({key, request(id), 0, catalog_.index(), 2, seen, true});
+  };
+  for (const Names& others : {Names(), Names{"b"}}) {
+    key.name += "2";
+    const GroupOutcome first = checked_join("x/1", 0);
+    EXPECT_EQ(first.error, write_conflict);
+    Names all = others;
+    all.emplace_back("x/2");
+    form(all);
+    pass_with_heartbeats(10s, others);
+    ASSERT_EQ(members(), others);
+
+    const GroupOutcome second = checked_join("x/1", first.value);
+    EXPECT_EQ(second.error, write_conflict);
+    EXPECT_EQ(heartbeat("x/2"), unknown_member_id);
+    EXPECT_EQ(checked_join("x/1", second.value).error, none);
+  }
+}
+
 TEST_F(KafkaMembers, ANewLeaderGivesAFullSessionAndIgnoresItsPredecessorsTimeouts) {
   form({"a"});
   applies_reports = false;
