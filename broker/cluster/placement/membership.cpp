@@ -104,19 +104,19 @@ std::optional<raft::Configuration> promotion(const raft::Configuration& current,
 }
 
 // Voters that the catalog no longer wants and that cannot help a quorum. One whose node has a new
-// disk is gone for certain, however recently it answered. One that merely lags does not count: the
-// group would be left with two voters, and could not recover from the loss of either's disk.
+// disk is gone for certain, however recently it answered. One that may come back does not count:
+// the group would be left with two voters, and could not recover from the loss of either's disk.
 Members failed_voters(const raft::Configuration& current,
                       std::span<const catalog::MemberAssignment> desired,
-                      std::span<const raft::MemberId> down, const auto& is_in_sync) {
+                      std::span<const raft::MemberId> gone, const auto& is_in_sync) {
   Members failed;
   for (raft::MemberId voter : current.voters) {
     const auto own =
         std::ranges::find(desired, NodeId(voter.node), &catalog::MemberAssignment::node);
     const bool has_seat = own != desired.end();
     if (has_seat && own->voter && member_of(*own) == voter) continue;
-    const bool is_down = std::ranges::find(down, voter) != down.end() && !is_in_sync(voter);
-    if (is_down || (has_seat && own->disk.value != voter.disk)) failed.push_back(voter);
+    const bool is_lost = std::ranges::find(gone, voter) != gone.end() && !is_in_sync(voter);
+    if (is_lost || (has_seat && own->disk.value != voter.disk)) failed.push_back(voter);
   }
   return failed;
 }
@@ -154,11 +154,15 @@ bool has_caught_up(std::span<const raft::MemberProgress> progress, raft::MemberI
   return is_active(progress, member) && !known->in_snapshot && known->match >= commit;
 }
 
+bool is_gone(raft::MemberId member, const catalog::NodeInfo* node) {
+  return node == nullptr || node->disk.value != member.disk || (node->leaving && node->away());
+}
+
 MembershipStep next_membership_step(const raft::Configuration& current,
                                     std::span<const catalog::MemberAssignment> desired,
                                     std::span<const raft::MemberProgress> progress,
                                     raft::MemberId self, raft::Index commit,
-                                    std::span<const raft::MemberId> down) {
+                                    std::span<const raft::MemberId> gone) {
   const raft::Configuration wanted = configuration_of(desired);
   const auto is_in_sync = [&](raft::MemberId member) {
     return member == self || has_caught_up(progress, member, commit);
@@ -171,7 +175,7 @@ MembershipStep next_membership_step(const raft::Configuration& current,
   if (auto next = promotion(current, wanted, progress, commit)) {
     // Beside a failed voter the newcomer would be needed for every quorum, and its failure would
     // stop the healthy members. So the failed voter goes first.
-    Members failed = failed_voters(current, desired, down, is_in_sync);
+    Members failed = failed_voters(current, desired, gone, is_in_sync);
     std::erase(failed, self);
     if (!failed.empty()) next = demotion(current, wanted, failed, is_in_sync);
     if (next) return ProposeConfiguration{std::move(*next)};

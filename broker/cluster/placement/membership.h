@@ -19,6 +19,10 @@ raft::Configuration configuration_of(std::span<const catalog::MemberAssignment> 
 bool has_caught_up(std::span<const raft::MemberProgress> progress, raft::MemberId member,
                    raft::Index commit);
 
+// It is not expected back: its node has another disk, or is dead and being forgotten. `node` is
+// null if the catalog no longer has it.
+bool is_gone(raft::MemberId member, const catalog::NodeInfo* node);
+
 struct ProposeConfiguration {
   raft::Configuration configuration;
 };
@@ -29,11 +33,11 @@ struct HandOver {
 using MembershipStep = std::variant<std::monostate, ProposeConfiguration, HandOver>;
 
 // `progress`: as the leader `self` sees the members; `commit`: its commit index of a moment ago.
-// `down`: the voters whose nodes the catalog has declared dead, or lists with another disk.
+// `gone`: the voters for which is_gone() holds.
 MembershipStep next_membership_step(const raft::Configuration& current,
                                     std::span<const catalog::MemberAssignment> desired,
                                     std::span<const raft::MemberProgress> progress,
                                     raft::MemberId self, raft::Index commit,
-                                    std::span<const raft::MemberId> down = {});
+                                    std::span<const raft::MemberId> gone = {});
 
 }  // namespace warren::cluster

@@ -134,14 +134,12 @@ void ReplicaMover::move_members(const catalog::GroupInfo& info, const raft::Stat
   if (!status.configuration_committed) return;
   raft::Driver& driver = with_.groups.driver();
   const raft::GroupId id = raft_id(info.id);
-  std::vector<raft::MemberId> down = status.configuration.voters;
-  std::erase_if(down, [this](raft::MemberId voter) {
-    const catalog::NodeInfo* node = catalog().node(NodeId(voter.node));
-    return node != nullptr && !node->away() && node->disk.value == voter.disk;
-  });
+  std::vector<raft::MemberId> gone;
+  for (const raft::MemberId voter : status.configuration.voters)
+    if (is_gone(voter, catalog().node(NodeId(voter.node)))) gone.push_back(voter);
   const MembershipStep step =
       next_membership_step(status.configuration, info.desired, progress_of(info.id), status.leader,
-                           lead.at_last_round, down);
+                           lead.at_last_round, gone);
   if (const auto* change = std::get_if<ProposeConfiguration>(&step)) {
     const raft::Configuration& next = change->configuration;
     if (driver.propose_configuration(id, next).outcome != raft::ProposeOutcome::proposed) return;

@@ -95,15 +95,28 @@ TEST(Membership, AMoveAddsFirstUnlessTheOldVoterHasFailed) {
   const std::vector desired{assignment(1), assignment(2), assignment(4, 9)};
   const raft::Configuration current{{member(1), member(2), member(3)}, {member(4, 9)}};
   std::vector known{progress(member(2), 5), progress(member(3), 5), progress(member(4, 9), 5)};
-  const auto next = [&](const std::vector<raft::MemberId>& down) {
-    return proposed(next_membership_step(current, desired, known, member(1), raft::Index(5), down));
+  const auto next = [&](const std::vector<raft::MemberId>& gone) {
+    return proposed(next_membership_step(current, desired, known, member(1), raft::Index(5), gone));
   };
   const raft::Configuration four{{member(1), member(2), member(3), member(4, 9)}, {}};
   EXPECT_EQ(next({}), four);
-  EXPECT_EQ(next({member(3)}), four) << "it is back, and has not registered yet";
+  EXPECT_EQ(next({member(3)}), four) << "it still helps the quorum";
   known[1].recently_active = false;
   EXPECT_EQ(next({}), four) << "it may be silent for a moment only";
   EXPECT_EQ(next({member(3)}), (raft::Configuration{{member(1), member(2)}, {member(4, 9)}}));
+}
+
+TEST(Membership, ADeadNodeIsExpectedBackUnlessItIsForgottenOrHasAnotherDisk) {
+  catalog::NodeInfo node{
+      .id = NodeId(3), .disk = assignment(3).disk, .incarnation = Incarnation(1)};
+  for (const bool dead : {false, true})
+    for (const bool leaving : {false, true}) {
+      node.dead = dead;
+      node.leaving = leaving;
+      EXPECT_EQ(is_gone(member(3), &node), dead && leaving);
+      EXPECT_TRUE(is_gone(member(3, 9), &node));
+    }
+  EXPECT_TRUE(is_gone(member(3), nullptr));
 }
 
 TEST(Membership, NobodyIsPromotedWhileAFailedVoterCannotBeRemoved) {
