@@ -5,7 +5,7 @@ import released
 from fleet import Fleet, Node
 from kafka_client import METADATA, KafkaClient
 from kafka_cluster import KAFKA_OFFSET
-from kafka_group_peer import ConsumerMember
+from kafka_group_peer import ConsumerMember, Member
 from kafka_peer import SASL_HANDSHAKE, Closed, Record
 from kafka_scram import scram_accepts
 from management import Management
@@ -74,6 +74,8 @@ def check_that_level_5_is_awaited(client: KafkaClient) -> None:
     assert client.factor_of("single.early") == 3
     refusal = ConsumerMember(client, "early", "single.early", "m").beat()
     assert refusal.error == UNSUPPORTED_VERSION and "feature level 5" in refusal.message
+    # The released nodes lead the groups, and could not read a static member's join of level 5.
+    assert Member(client, "static", "single.early", 9, "pod").join_alone().generation == 1
 
 
 def check_that_a_full_partition_refuses_alike(client: KafkaClient, new: Node, old: Node) -> None:

@@ -87,12 +87,15 @@ inline kafka::GroupAction draw_group_action(Choices& draw, Term term, QueueId st
 }
 
 inline queue::PartCommand draw_kafka_command(Choices& draw, Term term, QueueId stream) {
-  const kafka::GroupCommand command{{"/", CatalogIndex(1), draw.one_in(8) ? draw.name() : "a"},
-                                    draw_group_action(draw, term, stream),
-                                    draw.number(),
-                                    CatalogIndex(stream.value + draw.below(2)),
-                                    draw.one_in(8) ? 2u : 1u,
-                                    draw.number()};
+  kafka::GroupCommand command{{"/", CatalogIndex(1), draw.one_in(8) ? draw.name() : "a"},
+                              draw_group_action(draw, term, stream),
+                              draw.number(),
+                              CatalogIndex(stream.value + draw.below(2)),
+                              draw.one_in(8) ? 2u : 1u,
+                              draw.number()};
+#if __has_include("broker/catalog/topics/epoch_table.h")
+  if (!Choices::is_compared_with_release()) command.checks_new_instance = command.seen % 2 == 1;
+#endif
   return {{}, queue::topic_group_part_id, kafka::encode_group_command(command)};
 }
 

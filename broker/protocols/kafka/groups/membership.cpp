@@ -97,8 +97,9 @@ const std::string* Membership::id_of_instance(std::string_view instance_id) cons
   return nullptr;
 }
 
-// A delayed join would fence a successor that was removed, but does not know that yet. A removal
-// starts a timer or a generation, so the client must have been waiting after the latest of these.
+// A delayed join would fence a successor that was removed, but does not know that yet. A generation
+// or a timer begins between that one's join and the end of its session, so the client must have
+// been waiting after the latest of these.
 bool Membership::may_add_instance(const Change& change) const {
   return !change.checks_new_instance ||
          (change.seen != 0 && change.seen >= std::max(generation_start_, timer_.number));
