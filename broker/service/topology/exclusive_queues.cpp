@@ -1,7 +1,9 @@
 #include "broker/service/topology/exclusive_queues.h"
 
+#include <cstddef>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "broker/catalog/names.h"
 #include "broker/service/audit/audit_log.h"
@@ -11,31 +13,54 @@ namespace warren::service {
 
 namespace {
 
+constexpr std::size_t max_running_deletions = 64;
+
 const catalog::DeclareQueue& exclusive_declare_in(const catalog::Command& command) {
   if (const auto* change = std::get_if<catalog::ChangeMqttSubscriptions>(&command))
     return change->queue.value();
   return std::get<catalog::DeclareQueue>(command);
 }
 
+// Starts a limited number of deletions at a time, so that thousands do not hold the reactor.
+class QueueDeletions : public std::enable_shared_from_this<QueueDeletions> {
+ public:
+  QueueDeletions(Definitions& definitions, const std::set<QueueId>& queues, bool if_unused,
+                 Done<void> done)
+      : definitions_(definitions),
+        queues_(queues.begin(), queues.end()),
+        if_unused_(if_unused),
+        done_(std::move(done)) {}
+
+  // After an error it starts all, or each further batch would wait for its own timeout.
+  void start_more() {
+    while (started_ < queues_.size() && (started_ - finished_ < max_running_deletions || !result_))
+      delete_queue_as_node(
+          definitions_, queues_[started_++], if_unused_,
+          [self = shared_from_this()](const auto& deleted) { self->on_finished(deleted); });
+  }
+
+ private:
+  void on_finished(const Result<std::uint64_t>& deleted) {
+    if (!deleted && deleted.error().scope() == ErrorScope::connection)
+      result_ = std::unexpected(deleted.error());
+    if (++finished_ == queues_.size()) return done_(result_);
+    start_more();
+  }
+
+  Definitions& definitions_;
+  const std::vector<QueueId> queues_;
+  const bool if_unused_;
+  const Done<void> done_;
+  std::size_t started_ = 0, finished_ = 0;
+  Result<void> result_;
+};
+
 }  // namespace
 
 void delete_queues(Definitions& definitions, const std::set<QueueId>& queues, bool if_unused,
                    const Done<void>& done) {
-  struct Progress {
-    std::size_t left = 1;
-    Result<void> result;
-  };
-  const auto progress = std::make_shared<Progress>();
-  const auto one_done = [progress, done](const Result<std::uint64_t>& deleted) {
-    if (!deleted && deleted.error().scope() == ErrorScope::connection)
-      progress->result = std::unexpected(deleted.error());
-    if (--progress->left == 0) done(progress->result);
-  };
-  for (QueueId queue : queues) {
-    ++progress->left;
-    delete_queue_as_node(definitions, queue, if_unused, one_done);
-  }
-  one_done(0);
+  if (queues.empty()) return done({});
+  std::make_shared<QueueDeletions>(definitions, queues, if_unused, done)->start_more();
 }
 
 void ExclusiveQueues::declare(catalog::Command command, Declared done) {

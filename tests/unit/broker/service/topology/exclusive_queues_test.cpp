@@ -1,4 +1,7 @@
+#include "broker/service/topology/exclusive_queues.h"
+
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
+#include "tests/unit/broker/service/topology/scripted_definitions.h"
 
 namespace warren::amqp091 {
 namespace {
@@ -51,6 +54,49 @@ TEST_F(Exclusive, AQueueThatWasMadeTooLateGoes) {
   next.open();
   declare(next, 1);
   next.expect<amqp::QueueDeclareOk>(1);
+}
+
+class DeleteManyQueues : public testing::Test {
+ protected:
+  static constexpr std::size_t count = 200;
+
+  DeleteManyQueues() {
+    std::set<QueueId> queues;
+    for (std::size_t i = 0; i < count; ++i)
+      queues.insert(definitions
+                        .apply(catalog::DeclareQueue{
+                            .vhost = "/", .name = std::to_string(i), .durable = true})
+                        .queue);
+    service::delete_queues(definitions, queues, false, [this](const Result<void>& result) {
+      results.push_back(result.has_value());
+    });
+  }
+  std::size_t left() const {
+    std::size_t found = 0;
+    for (std::size_t i = 0; i < count; ++i)
+      if (definitions.catalog()->queue("/", std::to_string(i)) != nullptr) ++found;
+    return found;
+  }
+
+  service::ScriptedDefinitions definitions;
+  std::vector<bool> results;
+};
+
+TEST_F(DeleteManyQueues, OnlyALimitedNumberRunAtOnce) {
+  EXPECT_EQ(definitions.pending.size(), 64u);
+  EXPECT_EQ(left(), count);
+  definitions.recover();
+  EXPECT_EQ(left(), 0u);
+  EXPECT_EQ(results, std::vector{true});
+}
+
+TEST_F(DeleteManyQueues, AnErrorStartsTheRestAndIsReportedAtTheEnd) {
+  definitions.fail_next();
+  EXPECT_EQ(definitions.pending.size(), count - 1);
+  EXPECT_TRUE(results.empty());
+  definitions.recover();
+  EXPECT_EQ(left(), 1u);
+  EXPECT_EQ(results, std::vector{false});
 }
 
 }  // namespace

@@ -2,51 +2,12 @@
 
 #include <gtest/gtest.h>
 
-#include <deque>
-
 #include "broker/service/topology/exclusive_queues.h"
-#include "tests/support/fake_catalog.h"
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
+#include "tests/unit/broker/service/topology/scripted_definitions.h"
 
 namespace warren::service {
 namespace {
-
-// Keeps each command until the test decides what becomes of it.
-class ScriptedDefinitions final : public Definitions, public tests::FakeCatalog {
- public:
-  NodeId self() const override { return NodeId(1); }
-  const std::shared_ptr<const catalog::Snapshot>& catalog() const override { return snapshot_; }
-  bool may_route() const override { return routable; }
-  void when_routable(std::function<void()> resume) override { waiting.push_back(resume); }
-  void define(catalog::Command command, Done<catalog::Outcome> done) override {
-    pending.emplace_back(std::move(command), std::move(done));
-  }
-  void delete_queue(QueueId queue, bool, bool, Done<std::uint64_t> done) override {
-    define(catalog::DeleteQueue{queue}, [done](const auto&) { done(0); });
-  }
-
-  // Fails the oldest command, and returns it.
-  catalog::Command fail_next(ReplyCode code = ReplyCode::internal_error) {
-    const auto [command, done] = pending.at(0);
-    pending.pop_front();
-    done(fail(code, "no answer"));
-    return command;
-  }
-  void recover() {
-    routable = true;
-    for (const auto& resume : std::exchange(waiting, {}))
-      resume();
-    while (!pending.empty()) {
-      const auto [command, done] = pending.front();
-      pending.pop_front();
-      done(apply(command));
-    }
-  }
-
-  bool routable = true;
-  std::vector<std::function<void()>> waiting;
-  std::deque<std::pair<catalog::Command, Done<catalog::Outcome>>> pending;
-};
 
 class UnansweredDeclares : public testing::Test {
  protected:
