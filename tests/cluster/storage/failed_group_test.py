@@ -142,16 +142,18 @@ def test_a_group_is_given_up_without_a_lost_member(fleet, tmp_path):
 
 @pytest.mark.slow
 def test_giving_up_fails_if_corrected_nodes_take_over_first(fleet, faults):
-    nodes = start(fleet, 3)
-    suspend(nodes, nodes[0])
-    name = re.findall(r"group 1: the new leader is (\S+)", nodes[0].log())[-1]
-    (leader,) = (node for node in nodes if node.name == name)
-    others = [node for node in nodes if node is not leader]
+    # The command changes the catalog first, which must keep its quorum when two disks hang.
+    nodes = start(fleet, 5)
+    names = nodes[0].queue("q1")["members"]
+    members = [node for node in nodes if node.name in names]
+    suspend(members, members[0])
+    name = re.findall(r"group 1: the new leader is (\S+)", members[0].log())[-1]
+    (leader,) = (node for node in members if node.name == name)
+    others = [node for node in members if node is not leader]
     # Behind a sync that hangs, the reset does not reach their disks.
     for node in others:
         (faults / f"{node.process.pid}.writes").touch()
-    connection = leader.connect()
-    connection.channel().basic_publish("", "q2", "3")
+    leader.ctl("add_vhost", "written")
     wait_until(lambda: leader.ctl("diagnose", code=69).count("#disk_stalled") == 2)
     with ThreadPoolExecutor() as pool:
         command = pool.submit(leader.ctl, "give_up_group", 1, "fleet", code=65)
