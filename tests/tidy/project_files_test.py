@@ -26,7 +26,8 @@ def test_the_list_of_exempt_files_agrees_with_the_history():
     if os.environ.get("WARREN_REWRITE") == "1":
         (ROOT / EXEMPT_LIST).write_text(HEADING + "".join(f"{path}\n" for path in sorted(exempt)))
     assert project_files.exempt_by_list(ROOT) == exempt, (
-        f"A file of the first release was moved. Rewrite {EXEMPT_LIST}, as its first lines say.")
+        "A file of the first release was moved, or has changed beyond recognition. "
+        f"Rewrite {EXEMPT_LIST}, as its first lines say.")
 
 
 def git(tree, *arguments):
