@@ -64,3 +64,5 @@ def test_closing_succeeds_with_a_warning_if_nodes_are_down(nodes):
     await_complete_listing(one)
     said = one.ctl(*CLOSE)
     assert "Closed" in said and f"Warning: {three.name} is down" in said
+    answer = api(one).ask("DELETE", "connections/username/guest")
+    assert answer.status == 204 and f"{three.name} did not answer" in str(answer.warnings)

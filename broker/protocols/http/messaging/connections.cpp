@@ -213,12 +213,17 @@ awaitable<Response> delete_stream_connection(Context& context, Request request) 
 awaitable<Response> delete_connections_of_user(Context& context, Request request) {
   if (!request.is_administrator() && request.user.name != request.at("user"))
     co_return not_authorised("Not administrator user");
+  // This comes first, so that a node that returns during the request is named too.
+  const auto nodes = co_await collect<inspect::Liveness>(context.inspector, "");
   UnansweredNodes unanswered;
   co_await await_value<bool>([&](auto done) {
     context.close_connections_of(request.at("user"), reason_of(request),
                                  std::bind_front(copyable(std::move(done)), true),
                                  unanswered.recorder());
   });
+  // A node that is declared dead keeps its clients if it is only cut off.
+  for (const inspect::Liveness& node : nodes)
+    if (!node.running) unanswered.add(node.node);
   co_return unanswered.add_warnings({204, nullptr});
 }
 

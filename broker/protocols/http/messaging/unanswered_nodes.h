@@ -3,8 +3,8 @@
 // query.
 #pragma once
 
+#include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "broker/inspect/scope.h"
@@ -16,8 +16,9 @@ namespace warren::http {
 class UnansweredNodes {
  public:
   inspect::OnUnanswered recorder() {
-    return [this](std::vector<std::string> names) { names_ = std::move(names); };
+    return [this](const std::vector<std::string>& names) { names_ = {names.begin(), names.end()}; };
   }
+  void add(const std::string& name) { names_.insert(name); }
 
   // Each warning begins with the node's name, which warrenctl relies on.
   Response add_warnings(Response response) const {
@@ -28,7 +29,7 @@ class UnansweredNodes {
   }
 
  private:
-  std::vector<std::string> names_;
+  std::set<std::string> names_;
 };
 
 }  // namespace warren::http
