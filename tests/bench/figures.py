@@ -55,6 +55,16 @@ def cloud_verdict(ours: Figures, floor: Figures, delays: Delays) -> str:
     return f"{goal}: {outcome(met, ours.confirm_p50_ms, floor.confirm_p50_ms, sum_ms)}"
 
 
+def cloud_ratio(ours: Figures, floor: Figures, delays: Delays) -> str:
+    if ours.confirm_p50_ms is None:
+        return ""
+    sum_ms = delays.sync_ms + delays.round_trip_ms
+    ratio = show(ours.confirm_p50_ms / sum_ms)
+    if floor.confirm_p50_ms is None:
+        return ratio
+    return f"{ratio} (floor {show(floor.confirm_p50_ms / sum_ms)})"
+
+
 def outcome(met: bool, ours: float, floor: float | None, unit: float) -> str:
     of_floor = "" if floor is None else f", floor {show(floor / unit)}"
     return f"{'met' if met else '**missed**'} ({show(ours / unit)}{of_floor})"
@@ -94,10 +104,11 @@ def summary(sides: Sequence[Figures]) -> str:
 
 
 def table(heading: str, rows: dict[str, list[Figures]], verdicts: dict[str, str],
-          fields: Sequence[str] = tuple(COLUMNS)) -> str:
+          fields: Sequence[str] = tuple(COLUMNS), verdict_heading: str = "Target") -> str:
     """Both dictionaries are keyed by title. Empty columns are left out."""
     fields = [field for field in fields if any(cell(field, row) != "–" for row in rows.values())]
-    lines = [[heading, *(COLUMNS[field] for field in fields), *(["Target"] if verdicts else [])]]
+    lines = [[heading, *(COLUMNS[field] for field in fields),
+              *([verdict_heading] if verdicts else [])]]
     lines.append(["---"] * len(lines[0]))
     for title, sides in rows.items():
         lines.append([title, *(cell(field, sides) for field in fields),
