@@ -34,8 +34,10 @@ void report_row(Components& parts, const Queue& queue, const LedgerRow& row) {
                                       name_of(queue), row.from_auto_delete, consequence));
   if (row.is_stream && row.confirmed > 0 &&
       (parts.destination.is_rabbitmq() || !parts.streams.is_direct(queue)))
-    parts.report_degraded(
-        fmt::format("{}: {} records have the time of their copy", name_of(queue), row.confirmed));
+    parts.report_degraded(fmt::format(
+        "{}: {} records have the time of their copy{}", name_of(queue), row.confirmed,
+        parts.destination.is_rabbitmq() ? ", and RabbitMQ delivers them without nested headers"
+                                        : ""));
   if (row.may_be_confused)
     parts.report_degraded(name_of(queue) +
                           ": its order changed between two reads, so messages that are otherwise "

@@ -191,7 +191,8 @@ def test_new_times_and_another_exchange_need_consent(places):
     for status, options in ((65, []), (0, ["--allow-degraded"])):
         fill(warren, "s", 1, {"x-queue-type": "stream"})
         move((warren, rabbit), status, "--dry-run", *options)
-        assert "1 records have the time of their copy" in move((warren, rabbit), status, *options)
+        said = move((warren, rabbit), status, *options)
+        assert "1 records have the time of their copy" in said and "without nested headers" in said
 
 
 @pytest.mark.slow
