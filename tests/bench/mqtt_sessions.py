@@ -3,8 +3,8 @@
   build/venv/bin/python tests/bench/mqtt_sessions.py --sessions 100000 --connected 15000
 
 Each session has a will, a subscription and one waiting or delivered message. The connected clients
-are spread over the nodes, and ping once a minute. Fails if a node exceeds its memory limit or 5 %
-of a core, or if a will of the killed node's clients is repeated or later than 5 s.
+are spread over the nodes, and ping once a minute. Fails if a node exceeds the default memory
+watermark or 5 % of a core, or if a will of the killed node's clients is repeated or later than 5 s.
 """
 
 import argparse
@@ -21,7 +21,9 @@ import mqtt_peer as mqtt
 from mqtt_cluster import MqttCluster
 
 NODES, BATCH, PING_SECONDS = 3, 500, 60
-MAX_CPU_PERCENT, MAX_WILL_SECONDS = 5, 5
+MAX_CPU_PERCENT, MAX_MEMORY_MIB, MAX_WILL_SECONDS = 5, 384, 5
+# An alarm would end the measurement. With a still higher watermark, the caches would not shrink.
+WATERMARK = "vm_memory_high_watermark.absolute=512MiB"
 
 
 def connect(cluster: MqttCluster, nodes: dict[int, int]) -> list[mqtt.Peer]:
@@ -79,7 +81,7 @@ def measure_idle(cluster: MqttCluster, peers: list[mqtt.Peer]) -> bool:
     node = max(cluster.http(1, "/api/nodes"), key=lambda row: row["mem_used"])
     print(f"a node uses at most {percent:.1f} % of a core, and {node['mem_used'] >> 20} of "
           f"{node['mem_limit'] >> 20} MiB", flush=True)
-    return bool(percent <= MAX_CPU_PERCENT and node["mem_used"] <= node["mem_limit"])
+    return bool(percent <= MAX_CPU_PERCENT and node["mem_used"] <= MAX_MEMORY_MIB << 20)
 
 
 def measure_kill(cluster: MqttCluster, victims: dict[int, mqtt.Peer]) -> bool:
@@ -117,7 +119,7 @@ def main() -> None:
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     connected = range(options.sessions - options.connected, options.sessions)
-    with MqttCluster(nodes=NODES) as cluster:
+    with MqttCluster(nodes=NODES, settings=[WATERMARK]) as cluster:
         began = time.monotonic()
         peers = []
         for first in range(0, options.sessions, BATCH):
