@@ -58,9 +58,11 @@ def main():
         other = leader % 3 + 1
         killed = time.monotonic()
         cluster.kill(leader)
-        wait_until(lambda: row(cluster, other)["node"] not in (None, found["node"]), 60,
-                   what="another leader")
-        assert row(cluster, other)["messages_delayed"] == options.messages, row(cluster, other)
+        # A queue is listed without counts until its next leader responds.
+        wait_until(lambda: "messages_delayed" in row(cluster, other), 60, what="another leader")
+        recounted = row(cluster, other)
+        assert recounted["node"] != found["node"], recounted
+        assert recounted["messages_delayed"] == options.messages, recounted
         print(f"its leader killed, the next one counts as many after "
               f"{time.monotonic() - killed:.2f} s; {resident(cluster, other)} MiB resident at most")
 
