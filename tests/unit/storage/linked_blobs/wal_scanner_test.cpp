@@ -5,6 +5,7 @@
 #include <rocksdb/env.h>
 #include <rocksdb/write_batch.h>
 
+#include <algorithm>
 #include <random>
 
 #include "storage/integrity/crc32c.h"
