@@ -31,19 +31,23 @@ class QueueDeletions : public std::enable_shared_from_this<QueueDeletions> {
         if_unused_(if_unused),
         done_(std::move(done)) {}
 
-  // After an error it starts all, or each further batch would wait for its own timeout.
   void start_more() {
-    while (started_ < queues_.size() && (started_ - finished_ < max_running_deletions || !result_))
+    while (started_ < queues_.size() && (started_ - finished_ < max_running_deletions || failed_))
       delete_queue_as_node(
           definitions_, queues_[started_++], if_unused_,
           [self = shared_from_this()](const auto& deleted) { self->on_finished(deleted); });
   }
 
  private:
+  // The first error starts the rest and is reported at once, so the client waits for one timeout.
   void on_finished(const Result<std::uint64_t>& deleted) {
-    if (!deleted && deleted.error().scope() == ErrorScope::connection)
-      result_ = std::unexpected(deleted.error());
-    if (++finished_ == queues_.size()) return done_(result_);
+    if (failed_) return;
+    if (!deleted && deleted.error().scope() == ErrorScope::connection) {
+      failed_ = true;
+      start_more();
+      return done_(std::unexpected(deleted.error()));
+    }
+    if (++finished_ == queues_.size()) return done_({});
     start_more();
   }
 
@@ -52,7 +56,7 @@ class QueueDeletions : public std::enable_shared_from_this<QueueDeletions> {
   const bool if_unused_;
   const Done<void> done_;
   std::size_t started_ = 0, finished_ = 0;
-  Result<void> result_;
+  bool failed_ = false;
 };
 
 }  // namespace

@@ -90,12 +90,13 @@ TEST_F(DeleteManyQueues, OnlyALimitedNumberRunAtOnce) {
   EXPECT_EQ(results, std::vector{true});
 }
 
-TEST_F(DeleteManyQueues, AnErrorStartsTheRestAndIsReportedAtTheEnd) {
+TEST_F(DeleteManyQueues, AnErrorStartsTheRestAndIsReportedOnceWithoutWaiting) {
   definitions.fail_next();
   EXPECT_EQ(definitions.pending.size(), count - 1);
-  EXPECT_TRUE(results.empty());
+  EXPECT_EQ(results, std::vector{false});
+  definitions.fail_next();
   definitions.recover();
-  EXPECT_EQ(left(), 1u);
+  EXPECT_EQ(left(), 2u);
   EXPECT_EQ(results, std::vector{false});
 }
 
