@@ -45,8 +45,8 @@ def test_memory_does_not_grow(visitor, api):
         visitor.page.request_gc()
         return tools.send("Memory.getDOMCounters") | tools.send("Runtime.getHeapUsage")
 
-    # The first rounds fill the caches of the JavaScript compiler.
-    before, after = usage_after(4, 30), usage_after(4, 180)
+    # The heap includes compiled JavaScript, which keeps growing for about twelve rounds.
+    before, after = usage_after(12, 30), usage_after(4, 180)
     print(before, after)
     for measure in ("usedSize", "nodes", "jsEventListeners"):
         assert after[measure] < before[measure] * 1.1, measure
