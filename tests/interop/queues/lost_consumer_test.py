@@ -74,4 +74,9 @@ def test_it_comes_back_from_a_node_that_only_hangs(cluster, connect):
     finally:
         cluster.unhang(victim)
         cluster.wait_for_leaders(victim)
-    hung.connection.close()
+    # As it closes, pika rejects "y" if that has arrived, although the queue has taken it back.
+    try:
+        hung.connection.close()
+    except pika.exceptions.ConnectionClosedByBroker as error:
+        if "requeued messages while this node was cut off" not in error.reply_text:
+            raise
