@@ -448,19 +448,18 @@ def rpc():
     here, there = connect(0), connect(1)
     server, client = here.channel(), there.channel()
     queue = queue_of(server, "rpc")
-
-    def answer(request):
-        to = Queue(request.properties["reply_to"])
-        send(server, to, request.payload * 2, correlation_id=request.properties["correlation_id"])
-        request.ack()
-
-    Consumer(server, [queue], on_message=answer, auto_declare=False).consume()
+    requests = Inbox(here, server, queue)
     replies = Queue(channel=client, exclusive=True)
     replies.queue_declare()
     inbox = Inbox(there, client, replies, no_ack=True)
     for i in range(5):
         send(client, queue, i, reply_to=replies.name, correlation_id=f"request {i}")
-    wait_until(lambda: len(inbox.messages) == 5, "five answers", [here, there])
+    # Confirmed publishes in a callback would nest, and py-amqp then needs a basic.ack for each.
+    for request in requests.wait(5):
+        to = Queue(request.properties["reply_to"])
+        send(server, to, request.payload * 2, correlation_id=request.properties["correlation_id"])
+        request.ack()
+    inbox.wait(5)
     equal({answer.properties["correlation_id"]: answer.payload for answer in inbox.messages},
           {f"request {i}": i * 2 for i in range(5)})
 
