@@ -41,6 +41,7 @@ struct Get {
   using Answer = queue::GetReply;
   queue::GetRequest request;
 };
+// From feature level 5, fails with 404 if the queue is being deleted, unless it awaits a pause.
 struct Count {
   using Answer = queue::QueueCounts;
   QueueId queue;

@@ -465,8 +465,14 @@ std::optional<BootTime> Dispatcher::next_deadline() const {
                       demand_.next_deadline()});
 }
 
-void Dispatcher::on_declared(QueueId id, BootTime now) {
+DeletionState Dispatcher::on_declared(QueueId id, BootTime now) {
+  if (context_.queues.is_gone(id)) return DeletionState::begun;
   limits_.expiry().on_declared(id, now);
+  const DispatchQueue* queue = context_.queues.find(id);
+  if (queue != nullptr && !queue->consumers.empty()) return DeletionState::none;
+  if (auto_delete_.is_abandoned(id) || (queue != nullptr && queue->expiry->is_reported()))
+    return DeletionState::begun;
+  return auto_delete_.is_watched(id) ? DeletionState::awaits_consumers : DeletionState::none;
 }
 
 QueueCounts Dispatcher::counts(QueueId id) const {

@@ -43,6 +43,12 @@
 
 namespace warren::queue {
 
+enum class DeletionState : std::uint8_t {
+  none,
+  awaits_consumers,  // an auto-delete queue is deleted unless its consumers come back
+  begun              // the queue is sealed, or has been reported as unused
+};
+
 class ReadyReader;
 
 class Dispatcher {
@@ -119,7 +125,7 @@ class Dispatcher {
   void tick(BootTime now);
   std::optional<BootTime> next_deadline() const;
   // A client has declared the queue again, which may restart x-expires.
-  void on_declared(QueueId queue, BootTime now);
+  DeletionState on_declared(QueueId queue, BootTime now);
 
   // --- Listings.
   const DispatchContext& context() const { return context_; }

@@ -11,6 +11,10 @@ void AutoDelete::watch(QueueId id) {
   const QueueRecord* record = context_.machine.find(id);
   if (record == nullptr || record->sealed || !record->settings->auto_delete) return;
   check_after(context_.config.attach_grace, id);
+  const DispatchQueue* queue = context_.queues.find(id);
+  const bool awaits_consumer =
+      queue != nullptr && (queue->admission.has_waiting() || queue->hold.expects_session());
+  watched_[id] = !awaits_consumer && !context_.machine.moves().paused().contains(id);
 }
 
 // A session with a touch bit keeps the queue for its timeout anyway. Of a consumer that never had a
@@ -24,7 +28,7 @@ void AutoDelete::watch_after_failover(const QueueRecord& record) {
 }
 
 void AutoDelete::check_after(Milliseconds delay, QueueId id) {
-  if (watched_.insert(id).second)
+  if (watched_.try_emplace(id, false).second)
     checks_.emplace(context_.term.now() + std::max(delay, Milliseconds(1)), id);
 }
 

@@ -10,10 +10,12 @@
 namespace warren::queue {
 
 void QueueExpiry::watch(const QueueRecord& record, Milliseconds slack) {
+  DispatchQueue* queue = context_.queues.find(record.id);
   if (!record.settings->expires_ms) {
-    if (DispatchQueue* queue = context_.queues.find(record.id)) clear_deadline(*queue);
+    if (queue != nullptr) clear_deadline(*queue);
     return;
   }
+  if (queue != nullptr && queue->expiry->reported_) return;
   const LeaderTerm& term = context_.term;
   const Milliseconds expires(static_cast<std::int64_t>(*record.settings->expires_ms));
   const BootTime since =
@@ -28,7 +30,8 @@ void QueueExpiry::on_used(QueueId id, BootTime now) {
       !record->settings->expires_ms)
     return;
   DispatchQueue& queue = context_.queues.at(id);
-  queue.expiry.edit().expired_ = false;
+  if (queue.expiry->reported_ && queue.consumers.empty()) return;
+  queue.expiry.edit().expired_ = queue.expiry.edit().reported_ = false;
   const Milliseconds expires(static_cast<std::int64_t>(*record->settings->expires_ms));
   deadlines_.set(id, queue.expiry.edit().deadline_,
                  queue.consumers.empty() ? std::optional(now + expires) : std::nullopt);
@@ -56,8 +59,12 @@ void QueueExpiry::tick() {
   const BootTime now = context_.term.now();
   while (auto due = deadlines_.due(now)) {
     DispatchQueue& queue = context_.queues.at(*due);
+    // The queue cannot be deleted then, so an earlier report has had no effect.
+    const bool awaits_consumers =
+        queue.hold.expects_session() || context_.machine.moves().paused().contains(queue.id);
+    if (awaits_consumers) queue.expiry.edit().reported_ = false;
     const bool used = !queue.consumers.empty() || queue.admission.has_waiting() ||
-                      queue.stopped() || queue.hold.expects_session();
+                      queue.stopped() || awaits_consumers;
     if (!used && !std::exchange(queue.expiry.edit().expired_, true))
       context_.pending.expired.push_back(queue.id);
     // Check again later, in case the queue is not deleted now.
@@ -70,13 +77,17 @@ void QueueExpiry::confirm(std::vector<QueueId>& expired) {
     const DispatchQueue* queue = context_.queues.find(id);
     return queue == nullptr || !queue->expiry->expired_;
   });
-  for (QueueId id : expired)
-    context_.queues.find(id)->expiry.edit().expired_ = false;
+  for (QueueId id : expired) {
+    PerQueue& state = context_.queues.find(id)->expiry.edit();
+    state.expired_ = false;
+    state.reported_ = true;
+  }
 }
 
 void QueueExpiry::clear_deadline(DispatchQueue& queue) {
-  if (queue.expiry->deadline_)
-    deadlines_.set(queue.id, queue.expiry.edit().deadline_, std::nullopt);
+  if (!queue.expiry->deadline_) return;
+  deadlines_.set(queue.id, queue.expiry.edit().deadline_, std::nullopt);
+  queue.expiry.edit().reported_ = false;
 }
 
 }  // namespace warren::queue

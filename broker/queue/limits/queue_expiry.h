@@ -19,10 +19,15 @@ struct DispatchQueue;
 class QueueExpiry {
  public:
   class PerQueue {
+   public:
+    bool is_reported() const { return reported_; }
+
+   private:
     friend class QueueExpiry;
     std::optional<BootTime> deadline_;
     std::optional<Stamp> unused_since_;  // the last value requested for the record
     bool expired_ = false;               // it is in DispatchContext::pending
+    bool reported_ = false;              // the host deletes it, unless a consumer comes first
   };
 
   explicit QueueExpiry(DispatchContext& context) : context_(context) {}

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/catalog/offset_resets.h"
+#include "broker/catalog/redeclaration_level.h"
 #include "broker/queue/stream/committed_rows.h"
 #include "broker/queue/stream/stream_readers.h"
 #include "broker/queue_group/moves/leader_moves.h"
@@ -131,13 +132,18 @@ bool Requests::serve(const CountsRequest& request, Waiting& one, BootTime now) {
     return without_queue(one, request.catalog_index, request.queue,
                          CountsReply{{.queue = request.queue}});
   if (request.awaits_pause && !is_pause_in_effect(request, now)) return false;
+  const queue::QueueRecord& record = *machine_.find(request.queue);
   queue::QueueCounts counts = by_.dispatcher.counts(request.queue);
   // A client, such as a shovel, may wait for this many messages, so none of them may be aborted.
-  if (const queue::QueueRecord& record = *machine_.find(request.queue); record.stream)
-    counts.ready -= queue::unstable_records(record);
-  const CountsReply response{counts};
-  if (!request.awaits_pause) by_.dispatcher.on_declared(request.queue, now);
-  return reply(one, response);
+  if (record.stream) counts.ready -= queue::unstable_records(record);
+  if (request.awaits_pause) return reply(one, CountsReply{counts});
+  const queue::DeletionState deletion = by_.dispatcher.on_declared(request.queue, now);
+  if (deletion == queue::DeletionState::begun &&
+      by_.reconciler.snapshot().allows(catalog::redeclaration_level))
+    return reply(one, CountsReply{{.queue = request.queue}, by_.reconciler.gone(request.queue)});
+  // Without a consumer, the client would conclude that the queue has never had one, and will stay.
+  if (deletion != queue::DeletionState::none && record.settings->auto_delete) counts.consumers = 1;
+  return reply(one, CountsReply{counts});
 }
 
 // The previous leader may deliver until its lease ends, which is within the attach grace period.

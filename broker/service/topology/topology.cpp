@@ -104,6 +104,10 @@ bool may_become_topic(const catalog::Snapshot& catalog, std::string_view vhost,
          !catalog::guarded_topic(catalog, vhost, *exchange);
 }
 
+bool is_deleted_when_unused(const catalog::Snapshot& catalog, const catalog::QueueInfo& queue) {
+  return queue.auto_delete || catalog::queue_settings(queue, *catalog.policies()).expires_ms;
+}
+
 bool was_overtaken_by_topic(const catalog::Outcome& outcome) {
   return outcome.error && *outcome.error == catalog::unchecked_route_error();
 }
@@ -128,9 +132,11 @@ Result<void> Topology::declare_queue(const QueueDeclaration& queue, const Declar
                 "Cannot declare a server-named queue for type rabbit_stream_queue");
   if (catalog::has_reserved_prefix(name) && catalog().queue(vhost(), name) == nullptr)
     return std::unexpected(catalog::reserved_queue_name(name));
+  const BootTime deadline =
+      client_.context().reactor().now() + client_.context().settings().synchronous_timeout;
   return sequencer_.when_authorized(
       "queue.declare", [this, queue, name = name.empty() ? random_name(queue.name_prefix) : name,
-                        then] { return make_queue(queue, name, then); });
+                        deadline, then] { return make_queue(queue, name, deadline, then); });
 }
 
 // A declare of a reply address, passive or not, checks whether a consumer awaits replies there.
@@ -157,7 +163,10 @@ Result<void> Topology::find_queue(const QueueDeclaration& wanted, const std::str
   if (!queue && wanted.any_owner && queue.error().code == ReplyCode::resource_locked)
     queue = catalog().queue(vhost(), name);
   if (!queue) return std::unexpected(queue.error());
-  if (wanted.wants_counts) return count(**queue, false, then);
+  if (wanted.wants_counts)
+    return count(**queue, false, then, [this, name]() -> Result<void> {
+      return std::unexpected(catalog::not_found_queue(name, vhost()));
+    });
   then({name});
   return {};
 }
@@ -179,7 +188,7 @@ Result<void> Topology::may_pass_on(Resource resource, std::string_view name,
 }
 
 Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::string& name,
-                                  const Declared& then) {
+                                  BootTime deadline, const Declared& then) {
   if (auto allowed = client_.login().may(Access::configure, Resource::queue, name); !allowed)
     return allowed;
   const SessionId session = client_.context().session_id();
@@ -211,16 +220,14 @@ Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::stri
     if (!may_make) return may_make;
   }
   const auto answered = std::make_shared<bool>(false);
-  auto declared = [this, name, answered, then, is_redeclare = !may_make,
+  auto declared = [this, name, answered, deadline, then, is_redeclare = !may_make,
                    queue](const catalog::Outcome& outcome) {
     *answered = true;
-    if (was_overtaken_by_topic(outcome))
-      return sequencer_.when_authorized(
-          "queue.declare", [this, queue, name, then] { return make_queue(queue, name, then); });
+    if (was_overtaken_by_topic(outcome)) return make_queue_again(queue, name, deadline, then);
     // Definitions counts only the declares that it sends to the catalog.
     if (is_redeclare && !outcome.error)
       client_.context().traffic().count(metrics::Churn::queue_declared);
-    return on_declared(outcome, name, queue.wants_counts, then);
+    return on_declared(outcome, queue, name, deadline, then);
   };
   auto done = audited(client_.context(), client_.actor(), command,
                       sequencer_.answer<catalog::Outcome>("queue.declare", std::move(declared)));
@@ -243,29 +250,57 @@ Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::stri
   return {};
 }
 
-Result<void> Topology::on_declared(const catalog::Outcome& outcome, const std::string& name,
-                                   bool wants_counts, const Declared& then) {
+// Each attempt waits for a commit of the catalog, so they need no delay between them.
+Result<void> Topology::make_queue_again(const QueueDeclaration& queue, const std::string& name,
+                                        BootTime deadline, const Declared& then) {
+  if (client_.context().reactor().now() >= deadline)
+    return fail(ReplyCode::internal_error,
+                fmt::format("queue.declare: another change of {} did not finish in time; try again",
+                            catalog::queue_resource(name, vhost())));
+  return sequencer_.when_authorized("queue.declare", [this, queue, name, deadline, then] {
+    return make_queue(queue, name, deadline, then);
+  });
+}
+
+// A declaration that finds a queue during its deletion is repeated until it creates a new one.
+// Otherwise, the client's next messages would be confirmed and then deleted.
+Result<void> Topology::on_declared(const catalog::Outcome& outcome, const QueueDeclaration& wanted,
+                                   const std::string& name, BootTime deadline,
+                                   const Declared& then) {
   if (outcome.error) return std::unexpected(*outcome.error);
-  if (const catalog::QueueInfo* queue = catalog().queue(outcome.queue)) {
-    // Its group must learn of the queue, or it would not measure how long the queue is unused.
-    const bool expires = catalog::find_argument(queue->arguments, "x-expires") != nullptr;
-    if (expires || (wants_counts && !outcome.created)) return count(*queue, outcome.created, then);
-  }
-  then({.name = name, .created = outcome.created});
+  const bool created = outcome.created;
+  const auto if_gone = [this, created, wanted, name, deadline, then]() -> Result<void> {
+    if (!created && !wanted.name.empty() && catalog::has_reserved_prefix(name))
+      return std::unexpected(catalog::reserved_queue_name(name));
+    if (!created) return make_queue_again(wanted, name, deadline, then);
+    then({.name = name, .created = true});
+    return {};
+  };
+  const catalog::QueueInfo* queue = catalog().queue(outcome.queue);
+  if (queue == nullptr) return if_gone();
+  // Its group must learn of the queue, or it would not measure how long the queue is unused.
+  const bool expires = catalog::find_argument(queue->arguments, "x-expires") != nullptr;
+  if (expires || (!created && (wanted.wants_counts || is_deleted_when_unused(catalog(), *queue))))
+    return count(*queue, created, then, if_gone);
+  then({.name = name, .created = created});
   return {};
 }
 
-Result<void> Topology::count(const catalog::QueueInfo& queue, bool created, const Declared& then) {
-  auto counted = [name = queue.name, created, then](const queue::QueueCounts& counts) {
-    then({name, counts.ready, counts.consumers, created});
-    return Result<void>();
+Result<void> Topology::count(const catalog::QueueInfo& queue, bool created, const Declared& then,
+                             const CallSequencer::Step& if_gone) {
+  auto counted = [name = queue.name, created, then,
+                  if_gone](const Result<queue::QueueCounts>& counts) -> Result<void> {
+    if (!counts && counts.error().code == ReplyCode::not_found) return if_gone();
+    if (!counts) return std::unexpected(counts.error());
+    then({name, counts->ready, counts->consumers, created});
+    return {};
   };
-  return sequencer_.after_decided("queue.declare", [this, group = queue.group, id = queue.id,
-                                                    counted] {
-    client_.context().groups().ask(group, queue_group::Count{id},
-                                   sequencer_.answer<queue::QueueCounts>("queue.declare", counted));
-    return Result<void>();
-  });
+  return sequencer_.after_decided(
+      "queue.declare", [this, group = queue.group, id = queue.id, counted] {
+        client_.context().groups().ask(group, queue_group::Count{id},
+                                       sequencer_.wait("queue.declare", counted));
+        return Result<void>();
+      });
 }
 
 Result<void> Topology::purge_queue(std::string_view name, const Then<std::uint64_t>& then) {

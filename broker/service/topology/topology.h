@@ -47,11 +47,14 @@ class Topology {
   Result<void> find_reply_queue(const std::string& name, const Declared& then);
   Result<void> find_queue(const QueueDeclaration& wanted, const std::string& name,
                           const Declared& then);
-  Result<void> make_queue(const QueueDeclaration& queue, const std::string& name,
+  Result<void> make_queue(const QueueDeclaration& queue, const std::string& name, BootTime deadline,
                           const Declared& then);
-  Result<void> on_declared(const catalog::Outcome& outcome, const std::string& name,
-                           bool wants_counts, const Declared& then);
-  Result<void> count(const catalog::QueueInfo& queue, bool created, const Declared& then);
+  Result<void> make_queue_again(const QueueDeclaration& queue, const std::string& name,
+                                BootTime deadline, const Declared& then);
+  Result<void> on_declared(const catalog::Outcome& outcome, const QueueDeclaration& wanted,
+                           const std::string& name, BootTime deadline, const Declared& then);
+  Result<void> count(const catalog::QueueInfo& queue, bool created, const Declared& then,
+                     const CallSequencer::Step& if_gone);
   Result<void> try_purge_queue(std::string_view name, const Then<std::uint64_t>& then);
   Result<void> try_delete_queue(const QueueDeletion& deletion, const Then<std::uint64_t>& then);
   Result<void> find_exchange(const std::string& name, const Then<>& then);

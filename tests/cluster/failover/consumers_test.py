@@ -263,6 +263,22 @@ class TestWithDefaults:
             cluster.unhang(leader)
             holder.close()
 
+    def test_an_auto_delete_queue_reports_its_lost_consumer_until_it_is_new(self, cluster):
+        queue, leader, other = new_queue(cluster, 1, {}, auto_delete=True)
+        Worker(cluster, leader, queue, 1).receive(1)
+        with cluster.connect(other) as connection:
+            channel = connection.channel()
+
+            def without_consumers():
+                declared = channel.queue_declare(queue, durable=True, auto_delete=True).method
+                return None if declared.consumer_count else declared
+
+            cluster.kill(leader)
+            try:
+                assert wait_until(without_consumers, DEADLINE).message_count == 0
+            finally:
+                cluster.resume(leader)
+
     def test_an_auto_delete_queue_goes_with_the_node_that_led_and_consumed_it(self, cluster):
         queue, leader, other = new_queue(cluster, 1, {}, auto_delete=True)
         Worker(cluster, leader, queue, 1).receive(1)

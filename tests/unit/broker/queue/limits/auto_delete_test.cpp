@@ -18,6 +18,7 @@ class RepeatedAutoDeleteTest : public testing::Test {
     world.pass(milliseconds);
     return world.run().consumers_gone == std::vector{bills};
   }
+  DeletionState declare() { return world.dispatcher.on_declared(bills, world.now); }
 
   World world;
 };
@@ -33,6 +34,7 @@ TEST_F(RepeatedAutoDeleteTest, AQueueIsReportedUntilItIsSealed) {
 
 TEST_F(RepeatedAutoDeleteTest, ANewLeaderTriesAgainIfTheQueueWasStillOnHold) {
   world.lead(2);
+  EXPECT_EQ(declare(), DeletionState::awaits_consumers);
   world.pass(2000);
   EXPECT_EQ(world.poll().consumers_gone, std::vector{bills});
   const Needs lapse = world.last.needs;
@@ -40,7 +42,9 @@ TEST_F(RepeatedAutoDeleteTest, ANewLeaderTriesAgainIfTheQueueWasStillOnHold) {
   ASSERT_TRUE(refused.in_use);
   world.machine.seal(bills, false, refused, world.effects);
   world.commit(lapse);
+  EXPECT_EQ(declare(), DeletionState::awaits_consumers) << "nothing deletes it now";
   EXPECT_TRUE(is_reported_after(2000));
+  EXPECT_EQ(declare(), DeletionState::begun);
   EXPECT_FALSE(world.dispatcher.resolve_seal(session_b, bills, true).in_use);
 }
 
@@ -57,6 +61,18 @@ TEST_F(RepeatedAutoDeleteTest, AConsumerWithoutMessagesGetsTheQueuesOwnTimeoutAf
   EXPECT_TRUE(world.run().consumers_gone.empty());
   world.pass(1);
   EXPECT_EQ(world.run().consumers_gone, std::vector{patient});
+}
+
+TEST_F(RepeatedAutoDeleteTest, AQueueIsBeingDeletedFromItsLastConsumerUntilTheNextOne) {
+  EXPECT_EQ(declare(), DeletionState::none);
+  world.dispatcher.cancel_consumer(session_a, ConsumerNumber(1), world.now);
+  EXPECT_EQ(declare(), DeletionState::begun);
+  world.consume(session_b, 2, bills);
+  world.run();
+  EXPECT_EQ(declare(), DeletionState::none);
+  world.machine.seal(bills, false, {}, world.effects);
+  world.applied();
+  EXPECT_EQ(declare(), DeletionState::begun);
 }
 
 TEST_F(RepeatedAutoDeleteTest, ANewConsumerEndsTheReports) {

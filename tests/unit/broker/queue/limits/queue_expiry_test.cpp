@@ -47,8 +47,25 @@ TEST_F(LimitsTest, AQueueUsedBeforeItsExpiryIsReportedIsKept) {
   settings.expires_ms = 5000;
   start(settings);
   world.pass(5000);
-  world.dispatcher.on_declared(orders, world.now);  // before the expiry is reported
+  EXPECT_EQ(world.dispatcher.on_declared(orders, world.now), DeletionState::none);
   EXPECT_TRUE(world.run().expired.empty());
+}
+
+TEST_F(LimitsTest, OnlyAConsumerKeepsAQueueWhoseExpiryWasReported) {
+  Settings settings;
+  settings.expires_ms = 5000;
+  start(settings);
+  world.pass(5000);
+  ASSERT_EQ(world.run().expired, std::vector{orders});
+  world.get(session_a, orders);
+  world.run();
+  EXPECT_EQ(world.dispatcher.on_declared(orders, world.now), DeletionState::begun);
+  world.pass(2000);
+  EXPECT_EQ(world.run().expired, std::vector{orders});
+  world.consume(session_a, 1, orders);
+  world.run();
+  world.dispatcher.cancel_consumer(session_a, ConsumerNumber(1), world.now);
+  EXPECT_EQ(world.dispatcher.on_declared(orders, world.now), DeletionState::none);
 }
 
 TEST_F(LimitsTest, ADeclareDoesNotKeepAQuorumQueue) {
