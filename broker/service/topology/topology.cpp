@@ -209,7 +209,10 @@ Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::stri
   command.hints.balanced |= client_.context().settings().balances_queues;
   const auto target = queue.arguments.as_string("x-dead-letter-exchange");
   command.expects_no_topic = may_become_topic(catalog(), vhost(), target);
-  const Result<void> may_make = may_pass_on(Resource::queue, name, target);
+  Result<void> may_make = may_pass_on(Resource::queue, name, target);
+  // The catalog would create a server-named queue again if it is deleted meanwhile.
+  if (catalog::has_reserved_prefix(without_line_ends(queue.name)))
+    may_make = std::unexpected(catalog::reserved_queue_name(name));
   if (catalog().queue(vhost(), name) == nullptr) {
     // The catalog refuses them too, but need not be asked.
     if (auto good = catalog::check_queue_arguments(command.arguments, name, vhost()); !good)
@@ -270,8 +273,6 @@ Result<void> Topology::on_declared(const catalog::Outcome& outcome, const QueueD
   if (outcome.error) return std::unexpected(*outcome.error);
   const bool created = outcome.created;
   const auto if_gone = [this, created, wanted, name, deadline, then]() -> Result<void> {
-    if (!created && !wanted.name.empty() && catalog::has_reserved_prefix(name))
-      return std::unexpected(catalog::reserved_queue_name(name));
     if (!created) return make_queue_again(wanted, name, deadline, then);
     then({.name = name, .created = true});
     return {};
