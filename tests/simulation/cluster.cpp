@@ -294,7 +294,9 @@ void Cluster::reset_streams(NodeId a, NodeId b) {
     world.after_us(world.draw(100, 10'000), [this, here, peer] {
       if (Process* p = process(here)) p->lanes().on_peer(peer, peers::PeerEvent::sessions_lost);
     });
+    ++unreported_losses_[{here, peer}];
     world.after_us(world.draw(10'000, 30'000), [this, here, peer] {
+      --unreported_losses_[{here, peer}];
       if (Process* p = process(here)) p->lanes().on_peer(peer, peers::PeerEvent::leaders_lost);
     });
   };

@@ -76,6 +76,11 @@ class Cluster {
   Process* connect(std::uint64_t& channel, NodeId& node);
   // In order, until the stream breaks. `generation` of the pair is checked at both ends.
   void stream(NodeId from, NodeId to, std::function<void(Process&)> deliver);
+  // A node reports the loss of its stream to a peer's leaders before it opens the next one, so its
+  // sessions get nothing in between.
+  bool hears_leaders(NodeId node, NodeId peer) {
+    return streams_have_gaps || unreported_losses_[{node, peer}] == 0;
+  }
 
   // After bind-ok no reactor of a living node routes without the binding.
   void on_bound(CatalogIndex index, std::shared_ptr<const catalog::Snapshot> known);
@@ -133,7 +138,8 @@ class Cluster {
   std::map<NodeId, std::unique_ptr<Process>> processes_;
   std::map<std::pair<NodeId, NodeId>, Link> links_;
   std::map<std::pair<NodeId, NodeId>, BootTime> in_order_;
-  std::map<NodeId, BootTime> doubted_, stalled_, still_;  // until then
+  std::map<std::pair<NodeId, NodeId>, std::uint32_t> unreported_losses_;  // by node and peer
+  std::map<NodeId, BootTime> doubted_, stalled_, still_;                  // until then
   CatalogIndex bound_;                               // of the newest binding that was confirmed
   std::shared_ptr<const catalog::Snapshot> binder_;  // its node's catalog then
   std::shared_ptr<const catalog::Snapshot> newest_;  // the newest catalog of any node then

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include "broker/peers/queries.h"
@@ -29,7 +30,9 @@ void SimWire::send(NodeId node, const std::vector<raft::Message>& urgent,
 template <typename Messages>
 void SimWire::stream(NodeId node, const Messages& messages) {
   for (const auto& message : messages)
-    cluster_.stream(self_, node, [from = self_, message](Process& to) {
+    cluster_.stream(self_, node, [&cluster = cluster_, from = self_, node, message](Process& to) {
+      if (std::is_same_v<Messages, session::ToClients> && !cluster.hears_leaders(node, from))
+        return;
       to.lanes().receive(from, Messages{message});
     });
 }
