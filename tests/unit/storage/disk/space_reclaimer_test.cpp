@@ -195,7 +195,11 @@ TEST_F(SpaceReclaimerTest, CopiesTheFewThatAreLeft) {
   for (std::uint64_t i = 1; i <= 500; i += 20)
     erase({{Index(i), Index(i + 18)}});
   keeps->look();
-  EXPECT_LT(file_bytes(), 30 * entry_bytes + 100'000);
+  // A background thread of RocksDB may still be deleting the old files.
+  constexpr std::size_t limit = 30 * entry_bytes + 100'000;
+  for (int waits = 0; waits < 1000 && file_bytes() >= limit; ++waits)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  EXPECT_LT(file_bytes(), limit);
   for (std::uint64_t i = 20; i <= 500; i += 20)
     EXPECT_EQ(stored(i), body(i));
   EXPECT_EQ(stored(19), "none");
