@@ -60,6 +60,8 @@ def test_a_server_named_queue_has_its_consumer_or_is_gone(cluster, channel, pass
 
 
 def test_a_queue_that_is_declared_as_it_expires_lasts_for_another_period(channel):
+    """Nothing shows a client that the deletion has begun, so the sleeps aim at that moment. A
+    starved run can miss it; the unit tests of QueueExpiry cannot."""
     expires = 0.05
     arguments = {"x-expires": int(expires * 1000)}
     for attempt in range(2 * ATTEMPTS):
