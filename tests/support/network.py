@@ -159,16 +159,19 @@ class Network:
             self.cut(one, other)
             self.cut(other, one)
 
+    def reject(self, source, target, ports="0-65535"):
+        rules = f"""
+            add table ip cuts
+            add chain ip cuts from_others {{ type filter hook input priority 0; }}
+            add rule ip cuts from_others ip saddr {self.addresses[source]} tcp dport {ports} \\
+                tcp flags & rst == 0 reject with tcp reset"""
+        self.on(self.holders[target].pid, "nft", "-f", "-", input=rules)
+
     def reject_between(self, some, others):
         """Both ways, by a firewall that answers each packet with a reset."""
         for one, other in itertools.product(some, others):
-            for source, target in ((one, other), (other, one)):
-                rules = f"""
-                    add table ip cuts
-                    add chain ip cuts from_others {{ type filter hook input priority 0; }}
-                    add rule ip cuts from_others ip saddr {self.addresses[source]} \\
-                        tcp flags & rst == 0 reject with tcp reset"""
-                self.on(self.holders[target].pid, "nft", "-f", "-", input=rules)
+            self.reject(one, other)
+            self.reject(other, one)
 
     def cut_off(self, host):
         """From everything, the names too."""

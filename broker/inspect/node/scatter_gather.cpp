@@ -51,14 +51,17 @@ void ScatterGather::ask(const proto::InspectRequest& request, Milliseconds time_
     });
 }
 
-// A node that refuses connections has ended, even if no quorum is left to declare it dead.
+// A node that refuses connections has ended, even if no quorum is left to declare it dead. That
+// does not hold for one that has connected to this node since, as after a restart.
 std::vector<std::string> ScatterGather::live_nodes_except(
     const std::vector<NodeId>& answered) const {
+  std::vector<NodeId> excused = answered;
+  for (const raft::UnheardNode& unheard : wire_.unheard_nodes())
+    if (unheard.refuses) excused.emplace_back(unheard.node);
   std::vector<std::string> names;
   if (const auto catalog = status_.catalog())
     catalog->for_each_node([&](const catalog::NodeInfo& node) {
-      if (!node.away() && !wire_.refused_for(node.id) && std::ranges::count(answered, node.id) == 0)
-        names.push_back(node.name);
+      if (!node.away() && std::ranges::count(excused, node.id) == 0) names.push_back(node.name);
     });
   return names;
 }

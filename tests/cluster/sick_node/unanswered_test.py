@@ -16,7 +16,8 @@ def await_complete_listing(node):
 
 def test_responses_about_clients_name_a_frozen_node(nodes, flags):
     one, _, three = nodes
-    await_complete_listing(one)
+    with three.connect():
+        wait_until(lambda: api(one).get("connections"), what="the nodes to connect to each other")
     warning = f"{three.name} did not answer"
     with frozen(three, flags):
         for method, path, status in [
