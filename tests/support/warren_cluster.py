@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import tempfile
 import time
@@ -42,6 +43,19 @@ def wait_until(condition, timeout=timing.HANG_S, interval=0.05, what="the condit
         if time.monotonic() > deadline:
             raise AssertionError(f"waited {timeout} s in vain for {what}")
         time.sleep(interval)
+
+
+def freeze(pid):
+    """On a busy machine, threads go on working for a moment after SIGSTOP, so this awaits them."""
+    def is_stopped():
+        try:
+            return all(stat.read_text().rpartition(") ")[2][0] in "TZ"
+                       for stat in pathlib.Path(f"/proc/{pid}/task").glob("*/stat"))
+        except (FileNotFoundError, ProcessLookupError):  # a thread has just ended
+            return False
+
+    os.kill(pid, signal.SIGSTOP)
+    wait_until(is_stopped, interval=0.002, what=f"process {pid} to stop")
 
 
 class Cluster:

@@ -10,7 +10,7 @@ from management import Management
 from released_streams_test import stream_settings
 from stream_cluster import STREAM_OFFSET
 from stream_peer import Code, StreamPeer
-from warren_cluster import HTTP_OFFSET
+from warren_cluster import HTTP_OFFSET, freeze
 
 LEASE_S = 4
 
@@ -51,7 +51,7 @@ def test_no_higher_number_hides_one_that_has_timed_out(fleet):
     api = Management(node.port + HTTP_OFFSET)
     connection = node.connect()
     connection.channel().queue_declare("sales", durable=True)
-    other.process.send_signal(signal.SIGSTOP)
+    freeze(other.process.pid)
     with pytest.raises(pika.exceptions.NackError):
         publish(connection, 1)
     refusal = api.ask("POST", "exchanges/%2F/amq.default/publish", {

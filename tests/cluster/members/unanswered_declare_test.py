@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pika
 import pytest
-from warren_cluster import wait_until
+from warren_cluster import freeze, wait_until
 
 
 @pytest.mark.slow
@@ -19,7 +19,7 @@ def test_only_the_queue_whose_name_nobody_knows_is_deleted(fleet):
 
     channel = declaring.connect().channel()
     known = channel.queue_declare("", durable=True).method.queue
-    frozen.process.send_signal(signal.SIGSTOP)  # the answer waits for the end of its lease
+    freeze(frozen.process.pid)  # the answer waits for the end of its lease
     with ThreadPoolExecutor() as pool:
         declare = pool.submit(channel.queue_declare, "", durable=True)
         wait_until(lambda: len(queues()) == 2)

@@ -11,14 +11,14 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 import timing
 from move_clients import Mover, publishing, take_all
-from warren_cluster import Cluster, wait_until
+from warren_cluster import Cluster, freeze, wait_until
 
 SETTINGS = ["warren.reactors=1", "warren.replicas=1", "test.placement=true"]
 
 
 @contextlib.contextmanager
 def frozen(pid: int) -> Iterator[None]:
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     try:
         yield
     finally:

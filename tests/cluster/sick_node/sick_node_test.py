@@ -9,7 +9,7 @@ import pytest
 import timing
 from diagnosing import api, findings
 from operations import Operations, connect_without_heartbeats
-from warren_cluster import wait_until
+from warren_cluster import freeze, wait_until
 
 NOTICED_AFTER = 3  # seconds
 SLOWEST = 2  # seconds: less than a routing lease
@@ -18,7 +18,7 @@ DECLARES = 100  # of three entries each: more than Raft sends to a follower with
 
 @contextlib.contextmanager
 def frozen(node, _flags):
-    node.process.send_signal(signal.SIGSTOP)
+    freeze(node.process.pid)
     try:
         yield
     finally:

@@ -23,7 +23,7 @@ from kafka_client import KafkaClient
 from kafka_cluster import KAFKA_OFFSET
 from kafka_transactions import TransactionalProducer, visible_values
 from management import Management
-from warren_cluster import wait_until
+from warren_cluster import freeze, wait_until
 
 LARGE = "x" * 3_000_000
 UNKNOWN_PRODUCER, FENCED = 49, 90
@@ -158,7 +158,7 @@ def test_giving_up_fails_if_corrected_nodes_take_over_first(fleet, faults):
     with ThreadPoolExecutor() as pool:
         command = pool.submit(leader.ctl, "give_up_group", 1, "fleet", code=65)
         leader.says("an operator gives up")
-        leader.process.send_signal(signal.SIGSTOP)
+        freeze(leader.process.pid)
         for node in others:
             node.kill()
         for node in others:

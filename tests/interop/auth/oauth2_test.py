@@ -43,7 +43,7 @@ from oidc_provider import ADMINISTRATOR, ALL_PERMISSIONS, OidcProvider, base64ur
 from one_node import Node
 from port_blocks import module_ports
 from stream_peer import Code, StreamPeer
-from warren_cluster import wait_until
+from warren_cluster import freeze, wait_until
 from web_session import send
 
 STOMP_PORT, STREAM_PORT, KAFKA_PORT = SHARED_PORT + 5, SHARED_PORT + 5020, SHARED_PORT + 15020
@@ -323,7 +323,7 @@ def test_a_provider_that_hangs_delays_only_unknown_keys(node: Node, provider: Oi
     token = provider.token()
     assert login(node, "", token) == 200
     with ThreadPoolExecutor() as clients:
-        provider.process.send_signal(signal.SIGSTOP)
+        freeze(provider.process.pid)
         try:
             waiting = clients.submit(login, node, "", altered(provider, {"kid": "new"}))
             wait_until(lambda: "starting" in str(node.http("/api/connections")))

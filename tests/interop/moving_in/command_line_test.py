@@ -16,7 +16,7 @@ from management import Management
 from one_node import Node
 from pika.adapters.blocking_connection import BlockingChannel
 from port_blocks import module_ports
-from warren_cluster import BUILD, ROOT, wait_until
+from warren_cluster import BUILD, ROOT, freeze, wait_until
 
 PORT = module_ports()
 NAME = "warren@127.0.0.1"
@@ -383,7 +383,7 @@ def test_only_administrators_steer_the_node(node: Node) -> None:
 
 
 def test_a_node_that_hangs_times_out(node: Node) -> None:
-    node.process.send_signal(signal.SIGSTOP)
+    freeze(node.process.pid)
     try:
         assert "timed out" in run(node, "rabbitmqctl list_queues -t 0.2", 75)
         assert "timed out" in run(node, "warrenctl list_queues -t 0.2", 69)

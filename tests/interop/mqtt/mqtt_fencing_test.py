@@ -2,30 +2,22 @@
 
 import contextlib
 import os
-import pathlib
 import signal
 import time
 
 import pytest
 from mqtt_peer import CONNACK, DISCONNECT, UNSUBSCRIBE, packet, string
-from warren_cluster import wait_until
+from warren_cluster import freeze
 
 PERSISTENT = {"clean": False, "session_expiry": 60}
 LEASE_SECONDS = 2.5
 
 
-def is_stopped(pid):
-    return all(stat.read_text().rpartition(") ")[2][0] == "T"
-               for stat in pathlib.Path(f"/proc/{pid}/task").glob("*/stat"))
-
-
 @contextlib.contextmanager
 def frozen_node_3(cluster):
     pid = cluster.status()[2]["pid"]
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     try:
-        # On a busy machine, a thread can go on working for a moment after the signal was sent.
-        wait_until(lambda: is_stopped(pid), interval=0.002, what="the node to stop")
         yield
     finally:
         os.kill(pid, signal.SIGCONT)
