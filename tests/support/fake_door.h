@@ -30,6 +30,7 @@ class FakeDoor final : public service::Groups,
   // What a test may turn, on the reactor (see run()).
   bool routable = true, writable_now = true;
   Result<void> close_result;
+  std::uint64_t counts_of_going_queues = 0;  // so many requests for counts fail with 404
   std::vector<std::uint64_t> submit_sizes;
   std::vector<std::pair<GroupId, std::uint64_t>> whole;  // what was to stay together: how many
   service::CommitResult commit_result;                   // the commands are applied if it committed
@@ -160,6 +161,8 @@ class FakeDoor final : public service::Groups,
     });
   }
   void counts(GroupId, QueueId id, std::function<void(Result<queue::QueueCounts>)> done) {
+    if (counts_of_going_queues > 0 && counts_of_going_queues-- > 0)
+      return later([done] { done(fail(ReplyCode::not_found, "it is being deleted")); });
     later([this, id, done] { done(counts_of(id, queues_[id])); });
   }
   void browse(GroupId, QueueId id, Ordinal from,

@@ -76,3 +76,34 @@ def test_a_queue_that_is_declared_as_it_expires_lasts_for_another_period(channel
             depth(asking, queue)
         except pika.exceptions.ChannelClosedByBroker:
             assert time.monotonic() - began >= expires * 0.9
+
+
+def test_a_thousand_declarations_during_a_deletion_get_the_same_new_queue(cluster):
+    queue = f"shared-{uuid.uuid4().hex[:8]}"
+    consumers = {}  # the count in each channel's last answer
+
+    def declare(channel):
+        channel.queue_declare(queue, durable=True, auto_delete=True,
+                              callback=lambda answer: on_declared(channel, answer.method))
+
+    def on_declared(channel, answer):
+        consumers[channel.channel_number] = answer.consumer_count
+        if answer.consumer_count:
+            declare(channel)
+        else:
+            channel.basic_publish("", queue, b"x")
+
+    def run_until(condition):
+        wait_until(lambda: connection.process_data_events(0.01) or condition(), interval=0)
+
+    with cluster.connect(2) as connection:
+        channel = connection.channel()
+        channel.queue_declare(queue, durable=True, auto_delete=True)
+        consumer = cluster.connect(1)
+        consumer.channel().basic_consume(queue, lambda *_: None)
+        for declaring in [connection.channel() for _ in range(1000)]:
+            declare(declaring._impl)
+        run_until(lambda: len(consumers) == 1000)
+        consumer.close()
+        run_until(lambda: not any(consumers.values()))
+        wait_until(lambda: depth(channel, queue) == 1000, what="all messages to be stored")

@@ -1,5 +1,7 @@
 // Programs that use the service as a protocol does, without frames or a socket.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <limits>
 #include "broker/service/channel.h"
 #include "broker/service/reactor_contexts.h"
 #include "tests/support/fake_door.h"
@@ -125,6 +127,31 @@ TEST_F(Application, AMessageCannotHaveTheSliceOfABatch) {
     const Result<void> published = shop->talk->publisher().publish(message, 1);
     ASSERT_FALSE(published);
     EXPECT_EQ(published.error().code, ReplyCode::precondition_failed);
+  });
+}
+
+TEST_F(Application, ADeclarationIsRepeatedWhileItsQueueIsBeingDeletedButNotForEver) {
+  const auto declare = [](Program& p) {
+    return p.talk->topology().declare_queue({.name = "work", .durable = true, .wants_counts = true},
+                                            p.note("declared"));
+  };
+  door.run([this] { door.counts_of_going_queues = 100; });
+  call(shop, declare);
+  expect(shop, {"declared"});
+  EXPECT_EQ(door.counts_of_going_queues, 0u);
+
+  ReactorContexts impatient{
+      {{reactor, door, door}}, Settings{.synchronous_timeout = Milliseconds(300)}, guests};
+  door.run([&] {
+    door.counts_of_going_queues = std::numeric_limits<std::uint64_t>::max();
+    worker.emplace(impatient.all()[0]);
+  });
+  call(worker, declare);
+  for (bool has_heard = false; !has_heard;)
+    door.run([&] { has_heard = !worker->heard.empty(); });
+  door.run([this] {
+    EXPECT_THAT(worker->heard, testing::ElementsAre(testing::HasSubstr(" in time")));
+    worker.reset();
   });
 }
 
