@@ -133,6 +133,7 @@ struct Seal {
   QueueId queue;
   bool if_unused = false;
   bool if_empty = false;
+  bool if_expired = false;  // level 5: the leader that resolves it must find the queue expired
 };
 
 // One step of an atomic transaction (level 3). Outcome: ok, or rejected with a TransactionRefusal.

@@ -48,7 +48,7 @@ struct Enqueue {
 
 // What the leader knew when it proposed a seal.
 struct SealVerdict {
-  bool in_use = false;     // if_unused was asked, and there is a consumer
+  bool in_use = false;     // if_unused or if_expired was asked, and does not hold
   std::uint64_t held = 0;  // handed out and not being settled: not ready
 };
 

@@ -23,6 +23,7 @@ struct QueueSealed {
 // if it is still unused.
 struct QueueUnused {
   QueueId queue;
+  bool if_expired = false;  // see queue::Seal
 };
 // Dead letters to route and publish. The results are passed to QueueLeader::on_letters later.
 struct LettersDue {

@@ -35,7 +35,7 @@ std::vector<SizeRow> SizeWalk::next() {
     const GroupId group = groups_.back();
     std::vector<queue::QueueCounts> slice;
     if (const queue_group::QueueLeader* leader = lane_->queues().leader(group))
-      slice = leader->dispatcher().counts_after(after_, left);
+      slice = leader->dispatcher().context().queues.counts_after(after_, left);
     for (queue::QueueCounts& counts : slice) {
       // Count in the same way as listed_counts().
       if (counts.unacknowledged > 0 && is_stream(*lane_->queues().find(group), counts.queue))

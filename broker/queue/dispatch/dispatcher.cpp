@@ -130,6 +130,7 @@ void Dispatcher::on_applied(const Effects& effects, BootTime now) {
 void Dispatcher::on_arrived(const QueueRecord& record) {
   hold_.follow_claims(record.id);
   if (record.sealed) return;
+  limits_.expiry().on_arrived(record.id);
   limits_.watch(record, context_.config.attach_grace);
   retries_.restore(record);
   if (record.consumed) auto_delete_.watch_after_failover(record);
@@ -470,7 +471,7 @@ DeletionState Dispatcher::on_declared(QueueId id, BootTime now) {
   limits_.expiry().on_declared(id, now);
   const DispatchQueue* queue = context_.queues.find(id);
   if (queue != nullptr && !queue->consumers.empty()) return DeletionState::none;
-  if (auto_delete_.is_abandoned(id) || (queue != nullptr && queue->expiry->is_reported()))
+  if (auto_delete_.is_abandoned(id) || limits_.expiry().is_reported(id))
     return DeletionState::begun;
   return auto_delete_.is_watched(id) ? DeletionState::awaits_consumers : DeletionState::none;
 }
@@ -483,10 +484,6 @@ MessageAges Dispatcher::ages(QueueId id, BootTime now) const {
   const QueueRecord* record = context_.machine.find(id);
   if (record == nullptr) return {};
   return ages_of(*record, context_.queues.find(id), context_.term.stamp_at(now));
-}
-
-std::vector<QueueCounts> Dispatcher::counts_after(QueueId after, std::size_t limit) const {
-  return context_.queues.counts_after(after, limit);
 }
 
 void Dispatcher::for_each_consumer(QueueId id, const VisitConsumer& visit) const {

@@ -93,6 +93,7 @@ class Dispatcher {
   FilteredConsumers& filtered_consumers() { return filtered_; }
   MessageAdmin& admin() { return admin_; }
   DemandWatches& demand() { return demand_; }
+  QueueExpiry& expiry() { return limits_.expiry(); }
 
   // --- Decisions about commands before they are proposed, in log order.
   // Returns true if the settle is accepted.
@@ -131,8 +132,6 @@ class Dispatcher {
   const DispatchContext& context() const { return context_; }
   QueueCounts counts(QueueId queue) const;
   MessageAges ages(QueueId queue, BootTime now) const;
-  // Up to `limit` queues with higher ids, in order. A queue that was never used is left out.
-  std::vector<QueueCounts> counts_after(QueueId after, std::size_t limit) const;
   // In order of registration. `active` is false for those behind a single active consumer.
   using VisitConsumer = std::function<void(SessionId, const Consumer&, bool active)>;
   void for_each_consumer(QueueId queue, const VisitConsumer& visit) const;

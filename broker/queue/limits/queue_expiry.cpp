@@ -11,17 +11,21 @@ namespace warren::queue {
 
 void QueueExpiry::watch(const QueueRecord& record, Milliseconds slack) {
   DispatchQueue* queue = context_.queues.find(record.id);
+  // Its seal may have been accepted already, so not even the end of x-expires keeps it now.
+  if (is_reported(record.id)) return;
   if (!record.settings->expires_ms) {
     if (queue != nullptr) clear_deadline(*queue);
     return;
   }
-  if (queue != nullptr && queue->expiry->reported_) return;
   const LeaderTerm& term = context_.term;
   const Milliseconds expires(static_cast<std::int64_t>(*record.settings->expires_ms));
   const BootTime since =
       record.unused_since ? term.time_of(record.unused_since) + slack : term.now();
-  deadlines_.set(record.id, context_.queues.at(record.id).expiry.edit().deadline_,
-                 std::max(since + expires, term.now() + context_.config.attach_grace));
+  PerQueue& state = context_.queues.at(record.id).expiry.edit();
+  state.counted_from_ = std::max(state.counted_from_, since);
+  deadlines_.set(
+      record.id, state.deadline_,
+      std::max(state.counted_from_ + expires, term.now() + context_.config.attach_grace));
 }
 
 void QueueExpiry::on_used(QueueId id, BootTime now) {
@@ -32,6 +36,7 @@ void QueueExpiry::on_used(QueueId id, BootTime now) {
   DispatchQueue& queue = context_.queues.at(id);
   if (queue.expiry->reported_ && queue.consumers.empty()) return;
   queue.expiry.edit().expired_ = queue.expiry.edit().reported_ = false;
+  queue.expiry.edit().counted_from_ = now;
   const Milliseconds expires(static_cast<std::int64_t>(*record->settings->expires_ms));
   deadlines_.set(id, queue.expiry.edit().deadline_,
                  queue.consumers.empty() ? std::optional(now + expires) : std::nullopt);
@@ -55,14 +60,35 @@ void QueueExpiry::record_use(DispatchQueue& queue, const QueueRecord& record) {
   context_.pending.needs.uses.push_back({queue.id, since});
 }
 
+Stamp QueueExpiry::requested_use(QueueId id) const {
+  const DispatchQueue* queue = context_.queues.find(id);
+  if (queue == nullptr || !queue->expiry->unused_since_) return {};
+  return *queue->expiry->unused_since_ ? *queue->expiry->unused_since_ : context_.term.stamp();
+}
+
+void QueueExpiry::on_arrived(QueueId id) {
+  if (requested_use(id)) context_.queues.at(id).expiry.edit().unused_since_.reset();
+}
+
+bool QueueExpiry::is_reported(QueueId id) const {
+  const DispatchQueue* queue = context_.queues.find(id);
+  return queue != nullptr && queue->expiry->reported_;
+}
+
 void QueueExpiry::tick() {
   const BootTime now = context_.term.now();
   while (auto due = deadlines_.due(now)) {
     DispatchQueue& queue = context_.queues.at(*due);
+    const bool may_be_sealed = !queue.freezers->empty();
+    const QueueRecord* record = context_.machine.find(queue.id);
+    if (record == nullptr || (!may_be_sealed && !record->settings->expires_ms)) {
+      clear_deadline(queue);
+      continue;
+    }
     // The queue cannot be deleted then, so an earlier report has had no effect.
     const bool awaits_consumers =
         queue.hold.expects_session() || context_.machine.moves().paused().contains(queue.id);
-    if (awaits_consumers) queue.expiry.edit().reported_ = false;
+    if (awaits_consumers && !may_be_sealed) queue.expiry.edit().reported_ = false;
     const bool used = !queue.consumers.empty() || queue.admission.has_waiting() ||
                       queue.stopped() || awaits_consumers;
     if (!used && !std::exchange(queue.expiry.edit().expired_, true))

@@ -19,12 +19,9 @@ struct DispatchQueue;
 class QueueExpiry {
  public:
   class PerQueue {
-   public:
-    bool is_reported() const { return reported_; }
-
-   private:
     friend class QueueExpiry;
     std::optional<BootTime> deadline_;
+    BootTime counted_from_{0};           // it can be later than the record says
     std::optional<Stamp> unused_since_;  // the last value requested for the record
     bool expired_ = false;               // it is in DispatchContext::pending
     bool reported_ = false;              // the host deletes it, unless a consumer comes first
@@ -41,6 +38,12 @@ class QueueExpiry {
   void on_declared(QueueId id, BootTime now);
   // Requests an update of QueueRecord::unused_since, unless it would change only a little.
   void record_use(DispatchQueue& queue, const QueueRecord& record);
+  // The requested updates of QueueRecord::unused_since are applied once it is this late, or empty.
+  Stamp requested_use(QueueId id) const;
+  // The queue has moved here, and its record is now that of the former group.
+  void on_arrived(QueueId id);
+  // Whether this leader has reported the queue as expired, and nothing has kept it since.
+  bool is_reported(QueueId id) const;
 
   std::optional<BootTime> next_deadline() const { return deadlines_.next(); }
   void tick();

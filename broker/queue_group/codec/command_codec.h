@@ -63,7 +63,7 @@ struct QueueRemoval {
 };
 // What the leader alone knew when it proposed a seal.
 struct SealFound {
-  bool in_use = false;     // if_unused was asked, and there is a consumer
+  bool in_use = false;     // if_unused or if_expired was asked, and does not hold
   std::uint64_t held = 0;  // handed out and not being settled: not ready
   bool operator==(const SealFound&) const = default;
 };

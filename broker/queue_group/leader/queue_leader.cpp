@@ -5,6 +5,7 @@
 
 #include "broker/catalog/consumer_marks_level.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/redeclaration_level.h"
 #include "broker/queue/dispatch/filtered_consumers.h"
 #include "broker/queue_group/leader/filter_matcher.h"
 #include "broker/queue_group/moves/leader_moves.h"
@@ -293,7 +294,7 @@ void QueueLeader::poll(BootTime now) {
     if (const auto* record = group_.machine().find(queue); record && record->settings->auto_delete)
       group_.tell(QueueUnused{queue});
   for (QueueId queue : poll_.expired)
-    group_.tell(QueueUnused{queue});
+    group_.tell(QueueUnused{queue, reconciler_.snapshot().allows(catalog::redeclaration_level)});
   entries_.add(poll_.needs);
   if (poll_.awaits_acks) entries_.flush_acks();
 }
@@ -322,7 +323,7 @@ void QueueLeader::sleep(BootTime now) {
 
 BootTime QueueLeader::next_deadline() const {
   if (sleeps_until_) return *sleeps_until_;
-  return std::min({requests_.empty() ? never : BootTime(0), entries_.next_deadline(),
+  return std::min({requests_.has_work() ? BootTime(0) : never, entries_.next_deadline(),
                    transactions_.next_deadline(), parts_.next_deadline(), moves_->next_deadline(),
                    heartbeats_.next_deadline(dispatcher_.waits_for_sessions()),
                    dispatcher_.next_deadline().value_or(never),

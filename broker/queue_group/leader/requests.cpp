@@ -48,6 +48,23 @@ void Requests::serve(BootTime now) {
   }
 }
 
+bool Requests::has_work() const {
+  return std::ranges::any_of(
+      waiting_, [this](const Waiting& one) { return !one.renewal || is_committed(*one.renewal); });
+}
+
+// A request that restarts x-expires is answered only when the next leader would know of it.
+bool Requests::waits_for_renewal(Waiting& one, QueueId queue) {
+  if (!one.renewal) one.renewal = {queue, by_.dispatcher.expiry().requested_use(queue)};
+  return !is_committed(*one.renewal);
+}
+
+// Without a time in the record, the next leader starts the count anew.
+bool Requests::is_committed(const queue::UseFact& renewal) const {
+  const queue::QueueRecord* record = machine_.find(renewal.queue);
+  return record == nullptr || !record->unused_since || record->unused_since >= renewal.unused_since;
+}
+
 bool Requests::reply(const Waiting& one, const StreamReply& response) {
   by_.streams.reply(one.requester, response);
   return true;
@@ -104,6 +121,8 @@ bool Requests::serve(const FetchRequest& request, Waiting& one, BootTime now) {
   queue::GetRequest get = request.get;
   if (machine_.find(get.queue) == nullptr)
     return without_queue(one, request.catalog_index, get.queue, queue::GetReply{get.origin});
+  by_.dispatcher.expiry().on_used(get.queue, now);
+  if (waits_for_renewal(one, get.queue)) return false;
   get.origin.tag = one.requester.id.value;  // matches the dispatcher's answer to the request
   by_.dispatcher.get(one.requester.session, get, now);
   return true;
@@ -141,6 +160,7 @@ bool Requests::serve(const CountsRequest& request, Waiting& one, BootTime now) {
   if (deletion == queue::DeletionState::begun &&
       by_.reconciler.snapshot().allows(catalog::redeclaration_level))
     return reply(one, CountsReply{{.queue = request.queue}, by_.reconciler.gone(request.queue)});
+  if (waits_for_renewal(one, request.queue)) return false;
   // Without a consumer, the client would conclude that the queue has never had one, and will stay.
   if (deletion != queue::DeletionState::none && record.settings->auto_delete) counts.consumers = 1;
   return reply(one, CountsReply{counts});

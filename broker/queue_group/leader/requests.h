@@ -43,7 +43,8 @@ class Requests {
   void serve(BootTime now);
   // Call after the dispatcher has been polled.
   void answer_links();
-  bool empty() const { return waiting_.empty(); }
+  // False if the requests wait only for commits.
+  bool has_work() const;
 
   // The dispatcher's answers.
   void on_answer(const queue::ConsumeAnswer& answer);
@@ -56,6 +57,7 @@ class Requests {
     Requester requester;
     StreamRequest request;
     std::optional<queue::ResetAsked> reset = {};  // the reset in progress, for an OffsetsRequest
+    std::optional<queue::UseFact> renewal = {};   // of x-expires: it must be committed first
   };
   struct WaitingLink {
     Requester requester;
@@ -85,6 +87,8 @@ class Requests {
   bool serve(const PartQueryRequest& request, Waiting& one, BootTime now);
   template <typename Reply>
   bool without_queue(const Waiting& one, CatalogIndex index, QueueId queue, Reply response);
+  bool waits_for_renewal(Waiting& one, QueueId queue);
+  bool is_committed(const queue::UseFact& renewal) const;
   bool is_pause_in_effect(const CountsRequest& request, BootTime now) const;
   bool reply(const Waiting& one, const StreamReply& response);
   template <typename Reply>

@@ -83,7 +83,8 @@ Verdicts Resolver::resolve(SessionId session, const DecodedBatch& batch, QueueEn
     } else if (const auto* seal = std::get_if<queue::Seal>(&command)) {
       reconciler_.touch(seal->queue, entry);
       const auto found = dispatcher_.resolve_seal(session, seal->queue, seal->if_unused);
-      verdicts.sealed.push_back({found.in_use, found.held});
+      const bool is_renewed = seal->if_expired && !dispatcher_.expiry().is_reported(seal->queue);
+      verdicts.sealed.push_back({found.in_use || is_renewed, found.held});
     } else if (const auto* hold = std::get_if<queue::Hold>(&command)) {
       reconciler_.touch(hold->queue, entry);
     } else if (const auto* for_part = std::get_if<queue::PartCommand>(&command)) {

@@ -69,11 +69,9 @@ Done<std::uint64_t> audited_deletion(const ReactorContext& context, Actor actor,
                               Result<std::uint64_t> messages) { done(std::move(messages)); });
 }
 
-void delete_queue_as_node(Definitions& definitions, QueueId queue, bool if_unused,
-                          Done<std::uint64_t> done) {
-  definitions.delete_queue(
-      queue, if_unused, false,
-      logging_deletion(definitions.catalog()->queue(queue), {}, std::move(done)));
+Done<std::uint64_t> audited_deletion_by_node(const catalog::Snapshot& catalog, QueueId queue,
+                                             Done<std::uint64_t> done) {
+  return logging_deletion(catalog.queue(queue), {}, std::move(done));
 }
 
 }  // namespace warren::service

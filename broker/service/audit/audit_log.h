@@ -21,9 +21,8 @@ Done<catalog::Outcome> audited(const ReactorContext& context, Actor actor,
                                const catalog::Command& command, Done<catalog::Outcome> done);
 Done<std::uint64_t> audited_deletion(const ReactorContext& context, Actor actor, QueueId queue,
                                      Done<std::uint64_t> done);
-
-// Definitions::delete_queue() for a queue that has expired, or has lost its owner or its consumers.
-void delete_queue_as_node(Definitions& definitions, QueueId queue, bool if_unused,
-                          Done<std::uint64_t> done);
+// For a queue that has expired, or has lost its owner or its consumers.
+Done<std::uint64_t> audited_deletion_by_node(const catalog::Snapshot& catalog, QueueId queue,
+                                             Done<std::uint64_t> done);
 
 }  // namespace warren::service

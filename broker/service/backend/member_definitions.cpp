@@ -3,6 +3,7 @@
 #include <utility>
 #include "broker/catalog/policy/queue_locator.h"
 #include "broker/catalog/super_streams/super_streams.h"
+#include "broker/service/audit/audit_log.h"
 #include "broker/service/stats/event_log.h"
 #include "broker/service/stats/traffic.h"
 
@@ -127,6 +128,11 @@ void MemberDefinitions::on_catalog(std::shared_ptr<const catalog::Snapshot> cata
     const auto applied = unapplied_.extract(unapplied_.begin());
     applied.mapped().done(applied.mapped().outcome);
   }
+}
+
+void MemberDefinitions::on_unused(QueueId queue, bool if_expired) {
+  deletions_.start({.queue = queue, .if_unused = true, .if_expired = if_expired},
+                   audited_deletion_by_node(*catalog_, queue, [](const auto&) {}));
 }
 
 // The node that sealed the queue also deletes it. Only that node knows the user for the event, so

@@ -27,13 +27,14 @@ class MemberDefinitions final : public Definitions {
   void define(catalog::Command command, Done<catalog::Outcome> done) override;
   void delete_queue(QueueId queue, bool if_unused, bool if_empty,
                     Done<std::uint64_t> done) override {
-    deletions_.start(queue, if_unused, if_empty, std::move(done));
+    deletions_.start({{}, queue, if_unused, if_empty}, std::move(done));
   }
   void report_to(const Watchers& watchers) override { watchers_ = watchers; }
 
   void on_catalog(std::shared_ptr<const catalog::Snapshot> catalog);
   void on_routable();
   void on_sealed(QueueId queue);
+  void on_unused(QueueId queue, bool if_expired);
 
  private:
   struct Topology {

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "broker/base/check.h"
-#include "broker/service/audit/audit_log.h"
 
 namespace warren::service {
 
@@ -49,9 +48,8 @@ void ReactorEventSink::on_event(GroupId group, queue_group::Event event) {
     moves_.take(group, std::move(*work));
   else if (auto* of_part = std::get_if<queue_group::PartWorkDue>(&event))
     worker_of(of_part->part).take(group, std::move(of_part->work));
-  else
-    delete_queue_as_node(definitions_, std::get<queue_group::QueueUnused>(event).queue, true,
-                         [](const auto&) {});
+  else if (const auto* unused = std::get_if<queue_group::QueueUnused>(&event))
+    definitions_.on_unused(unused->queue, unused->if_expired);
 }
 
 }  // namespace warren::service

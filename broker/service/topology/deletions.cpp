@@ -18,16 +18,17 @@ Deletions::Deletions(runtime::Scheduler& reactor, Groups& groups, Definitions& d
       key_(groups.open(this)),
       retry_(reactor) {}
 
-void Deletions::start(QueueId queue, bool if_unused, bool if_empty, Done<std::uint64_t> done) {
-  const catalog::QueueInfo* info = definitions_.catalog()->queue(queue);
+void Deletions::start(queue::Seal seal, Done<std::uint64_t> done) {
+  const catalog::QueueInfo* info = definitions_.catalog()->queue(seal.queue);
   if (info == nullptr) return reactor_.post([done = std::move(done)] { done(0); });
   const std::uint64_t tag = ++last_tag_;
   Sealing& one =
-      sealing_[tag] = {queue, fmt::format("queue '{}' in vhost '{}'", info->name, info->vhost),
+      sealing_[tag] = {seal.queue, fmt::format("queue '{}' in vhost '{}'", info->name, info->vhost),
                        std::move(done), std::make_unique<runtime::Timer>(reactor_)};
   one.time_limit->start(time_limit_,
                         [this, tag] { on_sealed(tag, {queue::OutcomeCode::timed_out, 0}); });
-  groups_.submit(info->group, {queue::Seal{{key_, tag}, queue, if_unused, if_empty}});
+  seal.origin = {key_, tag};
+  groups_.submit(info->group, {seal});
 }
 
 void Deletions::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {

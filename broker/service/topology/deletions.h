@@ -18,8 +18,8 @@ class Deletions final : private GroupSink {
   Deletions(runtime::Scheduler& reactor, Groups& groups, Definitions& definitions,
             Milliseconds time_limit);
 
-  // As Definitions::delete_queue.
-  void start(QueueId queue, bool if_unused, bool if_empty, Done<std::uint64_t> done);
+  // As Definitions::delete_queue. The seal's origin is ignored.
+  void start(queue::Seal seal, Done<std::uint64_t> done);
   // Deletes a sealed queue from the catalog. Until then, a declare of its name hits the seal.
   void finish(QueueId queue);
   // The same after a second, if the queue still exists then.

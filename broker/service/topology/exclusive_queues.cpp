@@ -32,10 +32,14 @@ class QueueDeletions : public std::enable_shared_from_this<QueueDeletions> {
         done_(std::move(done)) {}
 
   void start_more() {
-    while (started_ < queues_.size() && (started_ - finished_ < max_running_deletions || failed_))
-      delete_queue_as_node(
-          definitions_, queues_[started_++], if_unused_,
-          [self = shared_from_this()](const auto& deleted) { self->on_finished(deleted); });
+    while (started_ < queues_.size() && (started_ - finished_ < max_running_deletions || failed_)) {
+      const QueueId queue = queues_[started_++];
+      const auto done = [self = shared_from_this()](const auto& deleted) {
+        self->on_finished(deleted);
+      };
+      definitions_.delete_queue(queue, if_unused_, false,
+                                audited_deletion_by_node(*definitions_.catalog(), queue, done));
+    }
   }
 
  private:

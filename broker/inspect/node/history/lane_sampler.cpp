@@ -96,7 +96,7 @@ void LaneSampler::work() {
 void LaneSampler::walk_group() {
   std::vector<queue::QueueCounts> slice;
   if (const queue_group::QueueLeader* leader = lane_.queues().leader(unwalked_.back()))
-    slice = leader->dispatcher().counts_after(walked_to_, sampled_queues_per_turn);
+    slice = leader->dispatcher().context().queues.counts_after(walked_to_, sampled_queues_per_turn);
   for (const queue::QueueCounts& counts : slice)
     if (counts.ready + counts.unacknowledged + counts.delayed + counts.dead > 0)
       unchecked_.push_back(counts.queue);

@@ -76,7 +76,10 @@ class Leader : public raft_group::Ports {
   std::optional<BootTime> led_at() const override { return led_at_; }
   void on_event(GroupId, Event event) {
     if (const auto* gone = std::get_if<QueueSealed>(&event)) sealed.push_back(gone->queue);
-    if (const auto* left = std::get_if<QueueUnused>(&event)) unused.push_back(left->queue);
+    if (const auto* left = std::get_if<QueueUnused>(&event)) {
+      unused.push_back(left->queue);
+      if_expired = left->if_expired;
+    }
     if (std::holds_alternative<TransactionOverdue>(event)) ++overdue;
     if (auto* work = std::get_if<PartWorkDue>(&event)) part_work = std::move(work->work);
     if (auto* due = std::get_if<LettersDue>(&event))
@@ -92,6 +95,7 @@ class Leader : public raft_group::Ports {
   std::vector<EntryIndex> reads;
   std::map<EntryIndex, std::shared_ptr<const EntryContents>> all;
   std::vector<QueueId> sealed, unused;
+  bool if_expired = false;  // of the last unused queue
   std::vector<DeadLetterJob> letters;
   int overdue = 0;
   std::any part_work;  // the last report of a replicated part

@@ -30,12 +30,12 @@ TEST_F(DispatcherTest, CountsComeInSlicesByTheIdsOfQueues) {
   world.consume(session_a, 1, orders, 2);
   world.run();
   world.consume(session_a, 2, without_record);
-  const auto first = world.dispatcher.counts_after({}, 2);
+  const auto first = world.dispatcher.context().queues.counts_after({}, 2);
   ASSERT_EQ(first.size(), 2u);
   EXPECT_EQ(first[0].queue, without_record);
   EXPECT_EQ(std::tie(first[1].ready, first[1].unacknowledged, first[1].consumers),
             std::tuple(3u, 2u, 1u));
-  const auto rest = world.dispatcher.counts_after(orders, 2);
+  const auto rest = world.dispatcher.context().queues.counts_after(orders, 2);
   ASSERT_EQ(rest.size(), 1u);
   EXPECT_EQ(std::tie(rest[0].queue, rest[0].ready), std::tuple(bills, 1u));
 }

@@ -68,6 +68,47 @@ TEST_F(LimitsTest, OnlyAConsumerKeepsAQueueWhoseExpiryWasReported) {
   EXPECT_EQ(world.dispatcher.on_declared(orders, world.now), DeletionState::none);
 }
 
+TEST_F(LimitsTest, APolicyDoesNotTakeBackAUseThatTheRecordLacks) {
+  Settings settings;
+  settings.expires_ms = 5000;
+  start(settings);
+  world.run();
+  world.pass(1500);
+  world.dispatcher.on_declared(orders, world.now);
+  world.run();
+  settings.max_length = 10;
+  world.machine.configure(orders, settings, world.effects);
+  world.applied();
+  world.pass(4999);
+  EXPECT_TRUE(world.run().expired.empty());
+  world.pass(1);
+  EXPECT_EQ(world.run().expired, std::vector{orders});
+}
+
+TEST_F(LimitsTest, TheEndOfXExpiresKeepsAReportedQueueOnlyIfNoSealHasCome) {
+  Settings settings;
+  settings.expires_ms = 5000;
+  start(settings);
+  world.pass(5000);
+  ASSERT_EQ(world.run().expired, std::vector{orders});
+  world.machine.configure(orders, Settings(), world.effects);
+  world.applied();
+  EXPECT_EQ(world.dispatcher.on_declared(orders, world.now), DeletionState::begun);
+  world.pass(2000);
+  EXPECT_TRUE(world.run().expired.empty());
+  EXPECT_EQ(world.dispatcher.on_declared(orders, world.now), DeletionState::none);
+}
+
+TEST_F(LimitsTest, AQueueThatHasMovedHereAwaitsNoEarlierUse) {
+  Settings settings;
+  settings.expires_ms = 5000;
+  start(settings);
+  QueueExpiry& expiry = world.dispatcher.expiry();
+  ASSERT_TRUE(expiry.requested_use(orders));
+  expiry.on_arrived(orders);
+  EXPECT_FALSE(expiry.requested_use(orders));
+}
+
 TEST_F(LimitsTest, ADeclareDoesNotKeepAQuorumQueue) {
   Settings settings;
   settings.expires_ms = 5000;
