@@ -88,13 +88,14 @@ class Stage:
         subprocess.run(command.format(node=pod.node, address=pod.address), shell=True, check=True,
                        timeout=60)
 
-    def victim(self):
-        """Of the pods that do not share their machine with the load, that which leads most."""
-        apart = [pod for pod in self.pods.by_name.values() if pod.node != self.load.node]
-        if not apart:
+    def victim(self, strikes_machine=False):
+        """The pod that leads most queues. If possible, it is not on the machine of the load."""
+        pods = list(self.pods.by_name.values())
+        apart = [pod for pod in pods if pod.node != self.load.node]
+        if strikes_machine and not apart:
             raise RuntimeError("all of Warren's pods run on the machine of the load")
         leaders = self.warrenctl("--vhost", NAME, "list_queues", "leader")
-        return max(apart, key=lambda pod: (leaders.count(f"@{pod.name}."), pod.name))
+        return max(apart or pods, key=lambda pod: (leaders.count(f"@{pod.name}."), pod.name))
 
     @contextlib.contextmanager
     def struck(self, pod):
@@ -157,7 +158,7 @@ def apply(stage):
 
 def drain(stage):
     """`kubectl drain` of a machine, and `uncordon` after 10 s"""
-    pod = stage.victim()
+    pod = stage.victim(strikes_machine=True)
     with stage.struck(pod):
         try:
             stage.kubectl("drain", pod.node, "--ignore-daemonsets", "--delete-emptydir-data",
@@ -179,7 +180,7 @@ def lose_volume(stage):
 
 def cut(stage):
     """a machine's network cut"""
-    pod = stage.victim()
+    pod = stage.victim(strikes_machine=True)
     with stage.struck(pod) as number:
         stage.shell(stage.options.cut_command, pod)
         try:
