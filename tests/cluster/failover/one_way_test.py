@@ -7,13 +7,15 @@ from consumers_test import running
 from network_cluster import CLUSTER_OFFSET
 from warren_cluster import CTL, wait_until
 
+SETTINGS = ["node.dead_timeout_refused_ms=3600000"]  # nobody waits for a node that is declared dead
+
 
 def test_its_clients_are_never_left_out_without_a_warning():
     def ctl(*arguments):
         return subprocess.run([CTL, "--node", cluster.http_address(1), *arguments],
                               capture_output=True, text=True, timeout=60)
 
-    with running([]) as cluster, cluster.connect(3, heartbeat=0):
+    with running(SETTINGS) as cluster, cluster.connect(3, heartbeat=0):
         wait_until(lambda: cluster.http(1, "/api/connections"))
         cluster.network.reject(1, 3, cluster.port(3) + CLUSTER_OFFSET)
         wait_until(lambda: not cluster.http(1, "/api/connections"))
