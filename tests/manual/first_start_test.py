@@ -13,7 +13,8 @@ MAX_LINES = 13
 SLOW_START_S = 2
 DELAYS = re.compile(
     "> waiting |not ready for clients yet|bootstrap request: no answer|joining the cluster through|"
-    "have no majority|the new leader is|routing lease|; reconnecting|does not respond|disk responds"
+    "have no majority|the new leader is|routing lease|; reconnecting|does not respond|"
+    "disk responds|until these nodes have connected"
 )
 LAST_LINES = ("ready for clients: ", "cluster.secret is now enforced")
 

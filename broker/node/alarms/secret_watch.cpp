@@ -3,18 +3,26 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <fstream>
 #include <sstream>
+#include <utility>
 
 #include "broker/peers/grpc/secret_auth.h"
 #include "broker/runtime/log.h"
+#include "broker/runtime/system_clock.h"
 
 namespace warren {
 
 namespace {
 // A short secret can be guessed from an intercepted signature.
 constexpr std::size_t shortest_secret = 16;
+
+constexpr std::string_view awaits_peers =
+    "The cluster port accepts unauthenticated connections until these nodes have connected with "
+    "the same cluster.secret";
+constexpr std::chrono::seconds time_for_peers_to_connect{2};
 }  // namespace
 
 Result<std::string> read_secret(const config::Settings& settings) {
@@ -55,11 +63,7 @@ std::string SecretWatch::close_or_explain(bool requires_tls) {
   std::vector<std::string> lacking;
   for (const NodeId node : secret_auth_.set_members(std::move(others)))
     lacking.push_back(catalog->node(node)->name);
-  if (!lacking.empty())
-    return fmt::format(
-        "The cluster port accepts unauthenticated connections until these nodes have connected "
-        "with the same cluster.secret: {}",
-        fmt::join(lacking, ", "));
+  if (!lacking.empty()) return fmt::format("{}: {}", awaits_peers, fmt::join(lacking, ", "));
   if (!catalog->allows(catalog::layout_level))
     return "cluster.secret is not enforced yet, because a node may still be downgraded to a "
            "version without it. Run 'warrenctl enable_feature_flag all' to enforce it";
@@ -67,15 +71,25 @@ std::string SecretWatch::close_or_explain(bool requires_tls) {
   return {};
 }
 
-const std::string& SecretWatch::look(bool requires_tls) {
+// In a normal start, one node can serve a moment before another has connected to it.
+bool SecretWatch::is_too_early_to_log(std::string_view problem) {
+  if (!problem.starts_with(awaits_peers)) return false;
+  const BootTime now = runtime::boot_now();
+  if (!awaits_peers_since_) awaits_peers_since_ = now;
+  return now - *awaits_peers_since_ < time_for_peers_to_connect;
+}
+
+std::string SecretWatch::look(bool requires_tls) {
   std::string problem = close_or_explain(requires_tls);
-  if (problem != told_ && !problem.empty()) runtime::log_warning("{}", problem);
+  if (!is_too_early_to_log(problem) && std::exchange(logged_, problem) != problem &&
+      !problem.empty())
+    runtime::log_warning("{}", problem);
   if (const bool closed = secret_auth_.is_closed();
       closed != kept_ && data_directory_.set_needs_secret(closed)) {
     kept_ = closed;
     if (closed) runtime::log_info("cluster.secret is now enforced: nodes without it are refused");
   }
-  return told_ = std::move(problem);
+  return problem;
 }
 
 }  // namespace warren

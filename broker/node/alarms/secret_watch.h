@@ -2,8 +2,11 @@
 // then reports what is missing (peers/grpc/secret_auth.h). Owned by Lifecycle; main thread.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 
+#include "broker/base/clock.h"
 #include "broker/cluster/membership/node_status.h"
 #include "broker/config/settings.h"
 #include "broker/node/data_directory.h"
@@ -28,17 +31,19 @@ class SecretWatch {
         kept_(data_directory.needs_secret()) {}
 
   // Returns the alarm's text, or an empty string if there is none. Logs a new alarm.
-  const std::string& look(bool requires_tls);
+  std::string look(bool requires_tls);
 
  private:
   std::string close_or_explain(bool requires_tls);
+  bool is_too_early_to_log(std::string_view problem);
 
   peers::SecretAuth& secret_auth_;
   const cluster::NodeStatus& status_;
   const DataDirectory& data_directory_;
   const bool is_loopback_only_;
   bool kept_;  // the value recorded in the data directory
-  std::string told_;
+  std::string logged_;
+  std::optional<BootTime> awaits_peers_since_;
 };
 
 }  // namespace warren

@@ -1,5 +1,7 @@
 """Only nodes that belong come in; and what a cluster of the released program can do."""
 
+import datetime
+
 import pytest
 import released
 from fleet import SECRET, wait_until
@@ -16,6 +18,12 @@ def alarms(node):
     return " ".join(node.rows("status")["alarms"])
 
 
+def last_logged(node, words):
+    node.says(words)
+    line = [line for line in node.log().splitlines() if words in line][-1]
+    return datetime.datetime.fromisoformat(line.partition(" [")[0]).timestamp()
+
+
 def test_a_running_cluster_gets_its_secret_and_refuses_strangers(fleet, tmp_path):
     one, two, three = fleet.start(3)
     one.fill()
@@ -24,6 +32,8 @@ def test_a_running_cluster_gets_its_secret_and_refuses_strangers(fleet, tmp_path
     saved = tmp_path / "secret"
     saved.write_bytes(b"\xef\xbb\xbf" + SECRET.partition("= ")[2].encode() + b"\r\n")
     one.kill().start(SECRET).ready()
+    # In a normal start the others connect within moments, so the log warns later than the alarm.
+    assert last_logged(one, "accepts unauthenticated") - last_logged(one, "starts; data in") >= 2
     two.kill().start(f"cluster.secret_file = {saved}").ready()
     wait_until(lambda: alarms(one).endswith(f": {three.name}"), what="the last node to be named")
     three.kill().start(SECRET).ready()
