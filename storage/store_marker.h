@@ -13,7 +13,7 @@
 namespace warren::storage {
 
 // What a program must be able to read to be given the store: 1 is the first release's.
-constexpr unsigned newest_store_version = 5;
+constexpr unsigned newest_store_version = 6;
 
 // "warren-store": one line, "warren-store <version> <creating|ready> <disk id, hex> <crc32c, hex>".
 struct StoreMarker {

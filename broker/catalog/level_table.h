@@ -18,7 +18,8 @@ constexpr std::array levels{
     LevelInfo{Level(2), "level_2", "Storage and replication formats that release 0.1 cannot read"},
     LevelInfo{Level(3), "level_3", "Stronger guarantees for restored disks, users and streams"},
     LevelInfo{Level(4), "level_4", "Exact redelivered flags and stricter fencing in a failover"},
-    LevelInfo{Level(5), "level_5", "Recovery of a Raft group that cannot apply its log"},
+    LevelInfo{Level(5), "level_5", "Kafka's transactions, and recovery of a failed Raft group"},
+    LevelInfo{Level(6), "level_6", "Ledgers of queues, and defaults that keep every message"},
 };
 constexpr Level newest_level = levels.back().level;  // the highest that this version can read
 
