@@ -83,7 +83,7 @@ void DeadLetterFeed::on_answer(const DeadLetterAnswer& answer, BootTime now) {
   under_way_.erase(at);
   --queue.under_way;
   if (answer.done) {
-    done_.push_back({answer.queue, answer.number});
+    done_.push_back({answer.queue, answer.number, true, {}, answer.is_lost});
   } else {
     queue.tried[answer.number] = answer.reached;
     paused_.emplace(now + limits_.pause, std::pair(answer.queue, answer.number));
@@ -111,7 +111,7 @@ void DeadLetterFeed::end_pauses(BootTime now) {
   }
 }
 
-std::vector<DeadLetterDone> DeadLetterFeed::take_done() {
+std::vector<DeadLetterAnswer> DeadLetterFeed::take_done() {
   return std::exchange(done_, {});
 }
 

@@ -16,7 +16,6 @@
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
 #include "broker/queue/state/dead_letters.h"
-#include "broker/queue_group/codec/command_codec.h"
 #include "broker/queue_group/dead_letter_job.h"
 
 namespace warren::queue_group {
@@ -60,7 +59,7 @@ class DeadLetterFeed {
     return has_room() && (!ready_.empty() || (!paused_.empty() && paused_.begin()->first <= now));
   }
   // For the next entry; nothing is there afterwards.
-  std::vector<DeadLetterDone> take_done();
+  std::vector<DeadLetterAnswer> take_done();
   bool has_done() const { return !done_.empty(); }
   // When the next pause is over.
   std::optional<BootTime> next_deadline() const;
@@ -98,7 +97,7 @@ class DeadLetterFeed {
   std::map<queue::DeadLetterNumber, UnderWay> under_way_;
   std::size_t octets_ = 0;
   queue::DeadLetterNumber given_;  // the highest ever
-  std::vector<DeadLetterDone> done_;
+  std::vector<DeadLetterAnswer> done_;
   bool is_handing_over_ = false;
 };
 

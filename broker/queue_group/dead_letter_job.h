@@ -26,6 +26,7 @@ struct DeadLetterAnswer {
   queue::DeadLetterNumber number;
   bool done = false;             // else: give it again, a little later
   std::vector<QueueId> reached;  // so far
+  bool is_lost = false;          // if it is done: no queue has stored it
 };
 
 }  // namespace warren::queue_group

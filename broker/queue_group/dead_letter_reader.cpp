@@ -34,7 +34,8 @@ bool DeadLetterReader::turn(BootTime now) {
     if (auto job = job_of(letters_.front()))
       due.letters.push_back(*std::move(job));
     else
-      feed_.on_answer({next.queue, next.letter.number, is_waiting(group_, next), next.reached},
+      feed_.on_answer({next.queue, next.letter.number, is_waiting(group_, next), next.reached,
+                       next.reached.empty()},
                       now);
   }
   if (!due.letters.empty()) group_.tell(std::move(due));

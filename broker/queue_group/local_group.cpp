@@ -75,7 +75,7 @@ void LocalGroup::commit(BootTime now) {
   replica_.on_applied(now, dead);
   // Not after every entry, because a busy queue would then allocate its mark each time.
   if (const queue::Machine& machine = replica_.state().machine();
-      machine.queues().changed().size() > machine.queue_count())
+      machine.queues().changed().size() > machine.queues().size())
     replica_.state().discard_changes();
   for (const raft_group::EntryRange& range : dead.take_below(last_.next().value))
     log_->erase(EntryIndex(range.first.value), EntryIndex(range.last.value));

@@ -84,7 +84,7 @@ void QueueParts::add_changes(queue::Machine& machine, bool everything, Parts& pa
   std::ranges::move(std::exchange(deletions_, {}), std::back_inserter(parts));
   machine.sequenced_producers().take_changes(everything, parts);
   Parts pages;
-  machine.stream_pages().store().take_changes(pages);
+  machine.streams().pages().store().take_changes(pages);
   for (raft_group::StatePart& page : pages)
     if (!everything || !page.octets) parts.push_back(std::move(page));
   const auto add = [&](const queue::QueueRecord& record) {
@@ -170,7 +170,7 @@ Ordinal QueueParts::end_of(const Stored& stored) const {
 }
 
 bool QueueParts::restore(std::string_view key, std::string_view bytes, queue::Machine& machine) {
-  if (key.starts_with(log::page_key_prefix)) return machine.stream_pages().restore_page(bytes);
+  if (key.starts_with(log::page_key_prefix)) return machine.streams().pages().restore_page(bytes);
   if (key.starts_with('m')) return allows_segments(machine) && restore_segment(bytes);
   if (key.starts_with(log::SequencedProducers::key_prefix))
     return machine.sequenced_producers().restore(key, bytes);

@@ -56,7 +56,7 @@ void apply_early_facts(const QueueEntry& entry, queue::Machine& machine, queue::
   for (const queue::ReturnFact& lost : entry.returns)
     machine.settle(lost.queue, queue::SettleKind::requeue_nack, lost.messages, effects);
   for (const DeadLetterDone& done : entry.dead_done)
-    machine.finish_dead_letter(done.queue, done.number, effects);
+    machine.finish_dead_letter(done.queue, done.number, effects, done.lost_in);
   for (const queue::UseFact& use : entry.uses)
     machine.note_use(use.queue, use.unused_since);
   for (const queue::ReadFact& read : entry.read_through)
@@ -132,7 +132,11 @@ class BatchRun {
       work_.settles.push_back({s.queue, s.kind, accepted_, s.annotations});
       return {};
     }
-    return machine_.settle(s.queue, s.kind, accepted_, effects_, s.annotations);
+    // An ack without a checkout removes what an operator has moved to another queue.
+    if (s.kind != queue::SettleKind::ack || s.messages.front().checkout != CheckoutId())
+      return machine_.settle(s.queue, s.kind, accepted_, effects_, s.annotations);
+    machine_.discard(s.queue, queue::Removal::moved, accepted_, effects_);
+    return {};
   }
   queue::Outcome operator()(const queue::ChangeMessage& c) {
     return machine_.change_message(c.queue, c.change, next_is_refused(), effects_);
@@ -273,7 +277,7 @@ class BatchRun {
 
 QueueState::QueueState(std::uint64_t segment_span, const PartTypes& parts)
     : queue_parts_(segment_span), replicated_parts_(parts, {machine_, segment_span}) {
-  machine_.stream_pages().store().set_page_rows(segment_span);
+  machine_.streams().pages().store().set_page_rows(segment_span);
   machine_.set_index_factory([this](queue::QueueRecord& record, queue::BodyReferences& bodies) {
     return replicated_parts_.make_index(record, bodies);
   });
@@ -301,6 +305,7 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
     end_unclaimed_sessions(queue, applied.queues);
     if (lacks_index(machine_.find(queue))) return missing_part("an indexed stream");
   }
+  if (!entry->ledgers.empty()) machine_.apply(entry->ledgers);
   for (const auto& [queue, settings] : *configures)
     machine_.configure(queue, settings, applied.queues);
   for (QueueId queue : entry->consumed)
@@ -445,7 +450,7 @@ Result<void> QueueState::restore(const std::string& key, const std::string& octe
 
 Result<void> QueueState::on_restored() {
   machine_.clear_changed();
-  if (queue_parts_.has_orphans() || machine_.stream_pages().has_orphans())
+  if (queue_parts_.has_orphans() || machine_.streams().pages().has_orphans())
     return malformed_state("snapshot: segments without their queue");
   bool has_indexes = true, is_complete = true;
   std::size_t open = 0;

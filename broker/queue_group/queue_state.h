@@ -63,10 +63,10 @@ class QueueState final : public raft_group::GroupState {
   }
   Result<void> restore(const std::string& key, const std::string& octets) override;
   void read_parts_with(const PartReader& reader) override {
-    machine_.stream_pages().store().set_reader(reader);
+    machine_.streams().pages().store().set_reader(reader);
   }
-  std::string_view damage() override { return machine_.stream_pages().store().damage(); }
-  void on_snapshot_durable() override { machine_.stream_pages().store().on_snapshot_durable(); }
+  std::string_view damage() override { return machine_.streams().pages().store().damage(); }
+  void on_snapshot_durable() override { machine_.streams().pages().store().on_snapshot_durable(); }
 
   // Call after the last restore(). Fails if a part is missing.
   Result<void> on_restored();

@@ -31,7 +31,7 @@ ChangeResult MessageEditor::change_delayed(QueueRecord& record, const MessageCha
   if (!message) return ChangeResult::gone;
   queues_.mark_changed(record.id);
   if (change.action != MessageAction::deliver_now) {
-    schedule_.discard(record, message->id, effects);
+    schedule_.discard(record, message->id, Removal::deleted, effects);
     return ChangeResult::deleted;
   }
   schedule_.make_ready(record, *message, now_, effects);
@@ -46,7 +46,7 @@ ChangeResult MessageEditor::change_queued(QueueRecord& record, const Message& me
   if (record.stream || (action != MessageAction::remove && !is_waiting))
     return ChangeResult::not_delayed;
   if (action != MessageAction::deliver_now) {
-    settlements_.settle(record.id, SettleKind::ack, std::span(&message.id, 1), effects, {});
+    settlements_.discard(record.id, Removal::deleted, std::span(&message.id, 1), effects);
     return ChangeResult::deleted;
   }
   erase_key(record.retries, message.ordinal);

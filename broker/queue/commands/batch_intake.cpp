@@ -41,13 +41,15 @@ Outcome BatchIntake::enqueue(const Enqueue& command, Effects& effects) {
     if (!parts.empty()) bodies_.attach_parts(command.message, std::move(parts), 0, effects);
     return outcome;
   };
+  const std::optional<log::BatchHeader> header = log::BatchHeader::decode(command.batch);
   // A restore takes the value of a refusal for the position that the stream expects.
   const auto refuse = [&](BatchRefusal why) {
+    if (header && !header->is_marker())
+      queues_.note(command.queues.front(), Incident::refused, header->records);
     const std::uint64_t value = command.restored == nullptr ? std::to_underlying(why) : 0;
     return store_nothing({OutcomeCode::rejected, value});
   };
   if (command.queues.empty()) return store_nothing({OutcomeCode::queue_gone, 0});
-  const std::optional<log::BatchHeader> header = log::BatchHeader::decode(command.batch);
   if (!header || !is_plain_batch(command)) return refuse(BatchRefusal::malformed);
   // A compacted topic is at its size limit. The value is a released one, so it cannot say that.
   if (!command.full.empty()) return refuse(BatchRefusal::not_a_log);
@@ -71,10 +73,13 @@ Outcome BatchIntake::enqueue(const Enqueue& command, Effects& effects) {
     const auto earlier = sequenced_producers_.accept(
         record->id, *header, record->messages.next(LevelNumber()), command.stamp);
     if (!earlier) return refuse(earlier.error());
-    if (*earlier)
+    if (*earlier) {
+      queues_.note(record->id, Incident::duplicate, header->records);
       return store_nothing({OutcomeCode::repeated, (*earlier)->value, first_offset(*record).value});
+    }
   }
   queues_.mark_changed(record->id);
+  if (command.restored == nullptr) record->ledger.note(Incident::duplicate, *omitted);
   if (command.is_announcement()) return {OutcomeCode::ok, *omitted};
   if (*omitted == header->records) return store_nothing({OutcomeCode::ok, only_duplicates});
 
@@ -120,6 +125,7 @@ Ordinal BatchIntake::append(QueueRecord& record, const Enqueue& command, const M
     row.transaction = record.transactions.edit().add_batch(header.sequence->producer_id,
                                                            {first, first.next(message.records)});
   }
+  if (row.kind == log::RowKind::records) record.ledger.receive(message.records - message.removed);
   if (command.restored == nullptr)
     streams_.append(record, message, command.stamp, effects, row);
   else

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/queue/filling.h"
+#include "broker/queue/ledger/removals.h"
 
 namespace warren::queue {
 
@@ -79,6 +80,8 @@ Outcome Intake::enqueue_at_position(const Enqueue& command, Effects& effects) {
   Outcome outcome;
   if (has_expired && !record->settings->dead_letters) {
     discard({});
+    record->ledger.receive(1);
+    remove_taken(*record, command.message, Removal::expired);
   } else if (has_expired && !is_filling(*record->settings)) {
     const RestoredState dead{.number = std::to_underlying(DeathReason::expired),
                              .as = RestoredAs::dead_letter};
@@ -137,9 +140,9 @@ Outcome Intake::enqueue_large(const Enqueue& command, Effects& effects) {
   const bool is_dropped = bodies_.live_entries().references(command.message.entry) == 0;
   bodies_.attach_parts(command.message, std::move(parts), is_dropped ? 0 : enqueued.references,
                        effects);
-  if (!complete && command.sequence)
+  if (!complete)
     for (QueueId id : command.queues)
-      if (queues_.takes_messages(id)) note_sequence(*queues_.find(id), command, false);
+      if (queues_.takes_messages(id)) note_refusal(*queues_.find(id), command);
   return complete ? outcome_of(enqueued) : Outcome{OutcomeCode::rejected, 0};
 }
 
@@ -164,6 +167,7 @@ Intake::Enqueued Intake::enqueue_all(const Enqueue& command, std::uint64_t size,
     }
     if (open && is_duplicate(*record, command)) {
       note_sequence(*record, command, true);
+      record->ledger.note(Incident::duplicate);
       ++enqueued.queues;
       continue;
     }
@@ -172,7 +176,7 @@ Intake::Enqueued Intake::enqueue_all(const Enqueue& command, std::uint64_t size,
     if (!open) continue;
     const auto bytes = static_cast<std::uint32_t>(size);
     if (full) {
-      note_sequence(*record, command, false);
+      note_refusal(*record, command);
       // A prepared message must stay invisible until it is committed, even as a dead letter.
       if (!dead_letters_refused(*record->settings) || command.preparation) continue;
       settlements_.dead_letter(*record, command.message, bytes, DeathReason::maxlen, effects);
@@ -183,6 +187,7 @@ Intake::Enqueued Intake::enqueue_all(const Enqueue& command, std::uint64_t size,
       bodies_.add_message(command.message, 1);
       ++counted;
     }
+    record->ledger.receive(1);
     accept(*record, command, bytes, effects);
     ++enqueued.queues;
     ++enqueued.references;
@@ -214,6 +219,11 @@ void Intake::note_sequence(QueueRecord& record, const Enqueue& command, bool acc
     record.publishers->take(command.sequence, command.stamp);
   else
     record.publishers->refuse(command.sequence, command.stamp);
+}
+
+void Intake::note_refusal(QueueRecord& record, const Enqueue& command) {
+  note_sequence(record, command, false);
+  queues_.note(record.id, Incident::refused);
 }
 
 void Intake::accept(QueueRecord& record, const Enqueue& command, std::uint32_t size,
@@ -253,9 +263,11 @@ void Intake::accept_restored(QueueRecord& record, const Enqueue& command, const 
   if (record.stream)
     return streams_.append_restored(record, message, state, command.stamp, effects);
   if (state.as == RestoredAs::dead_letter && record.settings->dead_letters &&
-      state.number < std::to_underlying(DeathReason::undecided))
-    return settlements_.dead_letter(record, message.id, message.size,
-                                    static_cast<DeathReason>(state.number), effects);
+      state.number < std::to_underlying(DeathReason::undecided)) {
+    const auto death = static_cast<DeathReason>(state.number);
+    remove_taken(record, message.id, removal_for(record, death));
+    return settlements_.dead_letter(record, message.id, message.size, death, effects);
+  }
   const LevelNumber level = record.level(command.priority);
   const Ordinal ordinal = record.messages.next(level);
   record.append(level, message, command.ttl_ms, command.stamp, state.arrival(command.stamp),
@@ -293,7 +305,7 @@ Intake::Enqueued Intake::decide_prepared(const Enqueue& command, Effects& effect
       commit_prepared(*record, *message, command.stamp, effects);
       ++enqueued.queues;
     } else {
-      schedule_.discard(*record, message->id, effects);
+      schedule_.discard(*record, message->id, Removal::rolled_back, effects);
     }
   }
   return enqueued;
@@ -311,7 +323,7 @@ void Intake::commit_prepared(QueueRecord& record, const PreparedMessage& message
   command.delay_ms = message.delay_ms;
   command.duplicate = message.duplicate;
   if (is_duplicate(record, command))
-    schedule_.discard(record, message.id, effects);
+    schedule_.discard(record, message.id, Removal::duplicate, effects);
   else
     accept(record, command, message.size, effects);
 }

@@ -48,6 +48,7 @@ class Intake {
   Enqueued enqueue_all(const Enqueue& command, std::uint64_t size, Effects& effects);
   bool is_duplicate(QueueRecord& record, const Enqueue& command);
   void note_sequence(QueueRecord& record, const Enqueue& command, bool accepted);
+  void note_refusal(QueueRecord& record, const Enqueue& command);
   void accept(QueueRecord& record, const Enqueue& command, std::uint32_t size, Effects& effects);
   void accept_restored(QueueRecord&, const Enqueue& command, const Message& message, Effects&);
   Enqueued decide_prepared(const Enqueue& command, Effects& effects);

@@ -3,6 +3,8 @@
 #include <limits>
 #include <vector>
 
+#include "broker/queue/ledger/removals.h"
+
 namespace warren::queue {
 
 namespace {
@@ -12,10 +14,6 @@ constexpr std::uint64_t unlimited = std::numeric_limits<std::uint64_t>::max();
 // Features §1.C: a reject with requeue and a lost channel count; a nack and a recover do not.
 bool counts_as_failure(SettleKind kind) {
   return kind == SettleKind::requeue_reject || kind == SettleKind::requeue_lost;
-}
-
-bool removes(SettleKind kind) {
-  return kind == SettleKind::ack || kind == SettleKind::reject;
 }
 
 }  // namespace
@@ -29,20 +27,25 @@ Outcome Settlements::settle(QueueId id, SettleKind kind, std::span<const Message
       if (record->messages.find(message)) annotations_.merge(id, message, annotations);
   if (kind == SettleKind::reject && record->settings->dead_letters)
     drop(id, DeathReason::rejected, accepted, effects);
-  else if (removes(kind))
-    remove_messages(*record, accepted, effects);
+  else if (kind == SettleKind::reject)
+    discard(*record, Removal::rejected, accepted, effects);
+  else if (kind == SettleKind::ack)
+    discard(*record, Removal::acknowledged, accepted, effects);
   else
     return_messages(*record, kind, accepted, effects);
   return {};
 }
 
-void Settlements::remove_messages(QueueRecord& record, std::span<const MessageId> accepted,
-                                  Effects& effects) {
-  const std::vector<Message> removed = record.messages.erase(accepted);
+void Settlements::discard(QueueId id, Removal reason, std::span<const MessageId> messages,
+                          Effects& effects) {
+  QueueRecord* record = queues_.find(id);
+  if (record != nullptr && !record->stream) discard(*record, reason, messages, effects);
+}
+
+void Settlements::discard(QueueRecord& record, Removal reason, std::span<const MessageId> messages,
+                          Effects& effects) {
+  const std::vector<Message> removed = remove_messages(record, messages, reason);
   for (const Message& message : removed) {
-    erase_key(record.returns, message.ordinal);
-    erase_key(record.picked, message.ordinal);
-    erase_key(record.retries, message.ordinal);
     effects.settled.push_back({record.id, message.ordinal, message.id});
     release(record.id, message.id, effects);
   }
@@ -91,16 +94,14 @@ void Settlements::drop(QueueId id, DeathReason reason, std::span<const MessageId
                        Effects& effects) {
   QueueRecord* record = queues_.find(id);
   if (record == nullptr || record->stream) return;
+  if (reason == DeathReason::damaged) return discard(*record, Removal::damaged, messages, effects);
   for (MessageId message : messages)
     if (auto found = record->messages.find(message)) drop_message(*record, *found, reason, effects);
 }
 
 void Settlements::drop_message(QueueRecord& record, const Message& message, DeathReason reason,
                                Effects& effects) {
-  record.messages.erase(message.id);
-  erase_key(record.returns, message.ordinal);
-  erase_key(record.picked, message.ordinal);
-  erase_key(record.retries, message.ordinal);
+  remove_message(record, message.id, removal_for(record, reason));
   const MessageRef ref{record.id, message.ordinal, message.id};
   effects.settled.push_back(ref);
   effects.died.push_back({ref, reason});
@@ -119,11 +120,19 @@ void Settlements::dead_letter(const QueueRecord& record, MessageId message, std:
   effects.dead_letters.push_back(record.id);
 }
 
-void Settlements::finish_dead_letter(QueueId id, DeadLetterNumber number, Effects& effects) {
+void Settlements::finish_dead_letter(QueueId id, DeadLetterNumber number, Effects& effects,
+                                     VhostKey lost_in) {
+  const DeadLetter* letter = dead_letters_.next(id, number);
+  if (letter == nullptr || letter->number != number) return;
   // A question about a prepared message may end after that message has entered its queue.
-  if (const DeadLetter* letter = annotations_.empty() ? nullptr : dead_letters_.next(id, number);
-      letter != nullptr && letter->number == number && letter->reason != DeathReason::undecided)
-    annotations_.erase(id, letter->message);
+  const bool has_died = letter->reason != DeathReason::undecided;
+  if (has_died) annotations_.erase(id, letter->message);
+  if (has_died && lost_in) {
+    if (queues_.find(id) != nullptr)
+      queues_.note(id, Incident::dead_letter_lost);
+    else
+      queues_.count_ended(lost_in, 1);
+  }
   if (auto message = dead_letters_.finish(id, number)) bodies_.release(*message, effects);
 }
 

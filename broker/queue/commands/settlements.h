@@ -9,6 +9,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/effects.h"
+#include "broker/queue/ledger/ledger.h"
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/dead_letters.h"
 #include "broker/queue/state/message_annotations.h"
@@ -31,7 +32,8 @@ class Settlements {
   Outcome settle(QueueId id, SettleKind kind, std::span<const MessageId> accepted, Effects& effects,
                  std::string_view annotations);
   void drop(QueueId id, DeathReason reason, std::span<const MessageId> messages, Effects& effects);
-  void finish_dead_letter(QueueId id, DeadLetterNumber number, Effects& effects);
+  void discard(QueueId id, Removal reason, std::span<const MessageId> messages, Effects& effects);
+  void finish_dead_letter(QueueId id, DeadLetterNumber number, Effects& effects, VhostKey lost_in);
 
   // Releases the body and the annotations of a message that has left its queue.
   void release(QueueId id, MessageId message, Effects& effects);
@@ -39,7 +41,7 @@ class Settlements {
   void dead_letter(const QueueRecord&, MessageId, std::uint32_t size, DeathReason reason, Effects&);
 
  private:
-  void remove_messages(QueueRecord& record, std::span<const MessageId> accepted, Effects& effects);
+  void discard(QueueRecord& record, Removal reason, std::span<const MessageId> messages, Effects&);
   void return_messages(QueueRecord& record, SettleKind kind, std::span<const MessageId> accepted,
                        Effects& effects);
   void delay_retry(QueueRecord& record, const Message& message, bool failed);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/base/check.h"
+#include "broker/queue/ledger/removals.h"
 #include "broker/queue/moves/move_payloads.h"
 #include "broker/queue/moves/moved_state.h"
 #include "broker/queue/state/machine_state.h"
@@ -32,7 +33,7 @@ void erase_copied(QueueRecord& record, Ordinal from, Ordinal end, BodyReferences
     if (message.ordinal < end) ids.push_back(message.id);
     return message.ordinal < end;
   });
-  for (const Message& message : record.messages.erase(ids))
+  for (const Message& message : remove_messages(record, ids, Removal::moved))
     bodies.release(message.id, effects);
 }
 

@@ -19,6 +19,8 @@ std::string_view name_of(DeathReason reason) {
       return "delivery_limit";
     case DeathReason::undecided:
       return "undecided";
+    case DeathReason::damaged:
+      return "damaged";
   }
   return "";
 }

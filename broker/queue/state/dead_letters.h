@@ -23,7 +23,8 @@ enum class DeathReason : std::uint8_t {
   expired = 1,
   maxlen = 2,
   delivery_limit = 3,
-  undecided = 4  // no death: a prepared message, whose publisher is asked what becomes of it
+  undecided = 4,  // no death: a prepared message, whose publisher is asked what becomes of it
+  damaged = 5     // feature level 6: its body no longer exists, so it is never dead-lettered
 };
 
 std::string_view name_of(DeathReason reason);

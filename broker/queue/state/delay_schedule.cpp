@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <memory>
 
+#include "broker/queue/ledger/removals.h"
+
 namespace warren::queue {
 
 namespace {
@@ -59,9 +61,9 @@ void DelaySchedule::make_ready(QueueRecord& record, const DelayedMessage& due, S
     record.append(due.level, message, due.ttl_ms, now);
 }
 
-void DelaySchedule::discard(QueueRecord& record, MessageId message, Effects& effects) {
-  if (record.keys) record.keys->forget(message);
-  erase_key(record.aside_keys, message);
+void DelaySchedule::discard(QueueRecord& record, MessageId message, Removal reason,
+                            Effects& effects) {
+  remove_taken(record, message, reason);
   bodies_.release(message, effects);
 }
 
@@ -104,7 +106,7 @@ std::size_t DelaySchedule::ask_publishers(QueueRecord& record, Stamp now, std::s
     }
     const auto message = record.prepared->take_due(now, dead_letters_.next_number());
     if (message->questions == 0) {
-      discard(record, message->id, effects);
+      discard(record, message->id, Removal::undecided, effects);
       effects.undecided.push_back(record.id);
       continue;
     }
@@ -117,15 +119,12 @@ std::size_t DelaySchedule::ask_publishers(QueueRecord& record, Stamp now, std::s
   return done;
 }
 
-void DelaySchedule::drop_all(QueueRecord& record, Effects& effects) {
+void DelaySchedule::drop_all(QueueRecord& record, Removal reason, Effects& effects) {
   const auto release = [&](const auto& message) { bodies_.release(message.id, effects); };
   due_.move(record.id, record.next_due(), std::nullopt);
   record.delayed.for_each(release);
-  record.delayed.clear();
-  record.aside_keys.reset();
-  if (!record.prepared) return;
-  record.prepared->for_each(release);
-  record.prepared->clear();
+  if (record.prepared) record.prepared->for_each(release);
+  remove_all_aside(record, reason);
 }
 
 }  // namespace warren::queue

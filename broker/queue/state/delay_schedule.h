@@ -12,6 +12,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/effects.h"
 #include "broker/queue/enqueue.h"
+#include "broker/queue/ledger/ledger.h"
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/dead_letters.h"
 #include "broker/queue/state/delayed_messages.h"
@@ -39,14 +40,14 @@ class DelaySchedule {
   std::optional<DelayedMessage> take_delayed(QueueRecord& record, const DelayedTraits::Key& key);
   void make_ready(QueueRecord& record, const DelayedMessage& due, Stamp now, Effects& effects);
   // Releases a message that was taken and will not be enqueued.
-  void discard(QueueRecord& record, MessageId message, Effects& effects);
+  void discard(QueueRecord& record, MessageId message, Removal reason, Effects& effects);
 
   std::optional<Stamp> next_due() const { return due_.next(); }
   // Makes delayed messages ready and asks about overdue prepared ones, earliest first. Does a
   // bounded amount of work. What is left stays due.
   void release_due(Stamp now, Effects& effects);
   // Drops all delayed and prepared messages of the queue.
-  void drop_all(QueueRecord& record, Effects& effects);
+  void drop_all(QueueRecord& record, Removal reason, Effects& effects);
   // Schedules a queue that was read from a snapshot.
   void restore(const QueueRecord& record) { due_.move(record.id, std::nullopt, record.next_due()); }
 

@@ -109,6 +109,9 @@ std::string broken_in_stream_transactions(const Machine& machine, const QueueRec
 
 std::string broken_in_record(const Machine& machine, const QueueRecord& record) {
   if (machine.queues().was_removed(record.id)) return fmt::format("queue {} is removed", record.id);
+  if (record.ledger.is_open() && record.ledger.balance() != record.present())
+    return fmt::format("queue {}: it has {} messages, but its ledger accounts for {}", record.id,
+                       record.present(), record.ledger.balance());
   std::string broken;
   record.messages.for_each_level([&](LevelNumber number, const Level& level) {
     const Mark& mark = level.mark;

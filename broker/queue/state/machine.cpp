@@ -6,6 +6,7 @@
 
 #include "broker/base/check.h"
 #include "broker/queue/backup/deduplication_state.h"
+#include "broker/queue/ledger/removals.h"
 #include "broker/queue/state/snapshot_codec.h"
 #include "broker/queue/stream/stream_transactions.h"
 
@@ -101,23 +102,20 @@ Outcome Machine::purge(QueueId id, std::span<const MessageId> held, Effects& eff
   }
   std::vector<MessageId> spared(held.begin(), held.end());
   std::sort(spared.begin(), spared.end());
-  std::uint64_t removed = 0;
-  record->messages.retain([&](const Message& message) {
-    if (std::binary_search(spared.begin(), spared.end(), message.id)) return true;
-    ++removed;
-    erase_key(record->returns, message.ordinal);
-    erase_key(record->retries, message.ordinal);
-    erase_key(record->picked, message.ordinal);
+  std::uint64_t removed = remove_messages_if(*record, Removal::purged, [&](const Message& message) {
+    if (std::binary_search(spared.begin(), spared.end(), message.id)) return false;
     state_->settlements.release(id, message.id, effects);
-    return false;
+    return true;
   });
   removed += record->aside();
-  state_->schedule.drop_all(*record, effects);
+  state_->schedule.drop_all(*record, Removal::purged, effects);
   if (removed > 0) state_->queues.mark_changed(id);
   // At-least-once dead letters count as messages of the queue, so they are purged too.
   if (record->settings->dead_letters && record->settings->dead_letters->retained)
     for (DeadLetterNumber number{1}; const DeadLetter* letter = dead_letters().next(id, number);) {
       number = letter->number;
+      if (letter->reason != DeathReason::undecided)
+        state_->queues.note(id, Incident::dead_letter_purged);
       finish_dead_letter(id, number, effects);
     }
   return {OutcomeCode::ok, removed};
@@ -127,7 +125,7 @@ Outcome Machine::seal(QueueId id, bool if_empty, SealVerdict verdict, Effects& e
   QueueRecord* record = state_->queues.find(id);
   Outcome outcome{OutcomeCode::queue_gone, 0};
   if (record != nullptr && !record->sealed) {
-    std::uint64_t all = record->messages.size() + record->aside();
+    std::uint64_t all = record->present();
     outcome.value = all - std::min(all, verdict.held);
     outcome.code = if_empty && outcome.value != 0 ? OutcomeCode::not_empty
                    : verdict.in_use               ? OutcomeCode::in_use
@@ -153,6 +151,8 @@ void Machine::remove(QueueId id, CatalogIndex deleted, Effects& effects) {
     while (const DeadLetter* letter = dead_letters().next(id, DeadLetterNumber(1)))
       finish_dead_letter(id, letter->number, effects);
     state_->queues.require_catalog(deleted);
+  } else {
+    state_->queues.count_ended(record->ledger.vhost(), record->present());
   }
   state_->moves.erase(id);
   record->messages.for_each([&](const Message& message) {
@@ -161,7 +161,7 @@ void Machine::remove(QueueId id, CatalogIndex deleted, Effects& effects) {
   });
   state_->streams.remove(*record, effects);
   state_->sequenced_producers.remove_stream(id);
-  state_->schedule.drop_all(*record, effects);
+  state_->schedule.drop_all(*record, Removal::queue_deleted, effects);
   state_->holdings.clear_queue(*record, effects);
   state_->dead_letters.release_source(id);
   state_->marked.erase(id);
@@ -242,6 +242,9 @@ Outcome Machine::transact(const TransactionStep& step, TransactionWork work, Eff
     verdict.to_commit.requeue(*this, effects);
   else
     verdict.to_commit.settle(*this, effects);
+  for (const StagedPublish& publish : verdict.to_roll_back.publishes)
+    for (const QueueId full : publish.full)
+      state_->queues.note(full, Incident::refused);
   verdict.to_roll_back.roll_back(*this, state_->bodies, effects);
   if (verdict.is_partial) return {OutcomeCode::ok, std::to_underlying(TransactionRefusal::full)};
   if (verdict.refusal == TransactionRefusal::none) return {};

@@ -19,6 +19,8 @@
 #include "broker/queue/client_command.h"
 #include "broker/queue/effects.h"
 #include "broker/queue/enqueue.h"
+#include "broker/queue/ledger/ledger.h"
+#include "broker/queue/ledger/ledger_facts.h"
 #include "broker/queue/state/machine_state.h"
 #include "broker/queue/state/queue_record.h"
 #include "broker/queue/stream/producer_command.h"
@@ -83,13 +85,18 @@ class Machine {
   void drop(QueueId id, DeathReason reason, std::span<const MessageId> messages, Effects& effects) {
     state_->settlements.drop(id, reason, messages, effects);
   }
+  // Removes messages without dead-lettering them. Those that are gone are ignored.
+  void discard(QueueId id, Removal reason, std::span<const MessageId> messages, Effects& effects) {
+    state_->settlements.discard(id, reason, messages, effects);
+  }
   // See ChangeMessage. `is_held` is the leader's verdict.
   Outcome change_message(QueueId id, const MessageChange& change, bool is_held, Effects& effects) {
     return state_->editor.change(id, change, is_held, effects);
   }
-  // The dead letter has reached its target, or has none.
-  void finish_dead_letter(QueueId id, DeadLetterNumber number, Effects& effects) {
-    state_->settlements.finish_dead_letter(id, number, effects);
+  // The dead letter needs no further attempt. `lost_in` is its vhost if it has reached no queue.
+  void finish_dead_letter(QueueId id, DeadLetterNumber number, Effects& effects,
+                          VhostKey lost_in = {}) {
+    state_->settlements.finish_dead_letter(id, number, effects, lost_in);
   }
   // Releases delayed messages and applies stream retention, up to a bound for one entry.
   // REQUIRES: called before the entry's batches.
@@ -113,7 +120,8 @@ class Machine {
   Outcome restore_deduplication(QueueId id, std::string_view slice, const TimeShift& shift);
   Outcome apply(const ProducerCommand& command) { return command.apply(state_->queues); }
   Outcome apply(const log::TransactionOpening& opening);
-  // For trims, restored bounds and the steps of aborts.
+  void apply(const LedgerFacts& facts) { state_->queues.apply(facts); }
+  // For trims, restored bounds, pages and the steps of aborts.
   StreamLog& streams() { return state_->streams; }
   // See StreamCleaning.
   Outcome clean(const Cleaning& cleaning, Effects& effects) {
@@ -171,7 +179,6 @@ class Machine {
   void for_each_queue(Visit&& visit) const {
     queues().for_each(visit);
   }
-  std::uint64_t queue_count() const { return queues().size(); }
   // True while a message, a dead letter or an upload has bytes in that entry.
   bool names_entry(EntryIndex entry) const { return live_entries().references(entry) != 0; }
   // A leader whose catalog is older than this must not apply its policies.
@@ -190,7 +197,6 @@ class Machine {
   bool restore_group(std::string_view bytes);
   bool restore_queue(std::string_view bytes, LevelLists omitted = {});
   log::SequencedProducers& sequenced_producers() { return state_->sequenced_producers; }
-  StreamPages& stream_pages() { return state_->streams.pages(); }
   // Call it after keys were restored into that stream's index.
   void on_index_restored(const QueueRecord& record) { state_->streams.update_timer(record); }
 

@@ -32,6 +32,7 @@ enum Rare : std::uint64_t {
   has_aside_keys = 128,           // feature level 4
   has_log = 256,                  // feature level 4
   has_producers = 512,            // feature level 4
+  has_ledger = 1024,              // feature level 6
   has_cleaning = 8192,            // feature level 4
   has_open_transactions = 16384,  // feature level 5
   has_offset_resets = 32768,      // feature level 5
@@ -222,7 +223,8 @@ std::uint64_t QueueRecord::rare() const {
          (producers->empty() ? 0 : has_producers) | (cleaning->empty() ? 0 : has_cleaning) |
          (transactions->empty() ? 0 : has_open_transactions) |
          (stream && stream->has_recorded_resets() ? has_offset_resets : 0) |
-         (picked->empty() ? 0 : has_picked) | (has_exclusive_consumer ? is_exclusively_used : 0);
+         (ledger.is_open() ? has_ledger : 0) | (picked->empty() ? 0 : has_picked) |
+         (has_exclusive_consumer ? is_exclusively_used : 0);
 }
 
 void QueueRecord::encode_rare(ByteWriter& out) const {
@@ -240,6 +242,7 @@ void QueueRecord::encode_rare(ByteWriter& out) const {
   if (!aside_keys->empty()) encode_aside_keys(out, *aside_keys);
   if (messages.log() != nullptr) messages.log()->encode(out);
   if (!producers->empty()) producers->encode(out);
+  if (ledger.is_open()) ledger.encode(out);
   if (!cleaning->empty()) cleaning->encode(out);
   if (!transactions->empty()) transactions->encode(out);
   if ((rare() & has_offset_resets) != 0) stream->encode_resets(out);
@@ -249,7 +252,7 @@ void QueueRecord::encode_rare(ByteWriter& out) const {
 bool QueueRecord::decode_rare(ByteReader& in) {
   const std::uint64_t there = in.varint();
   if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered | has_restore |
-               has_arrivals | has_aside_keys | has_log | has_producers | has_cleaning |
+               has_arrivals | has_aside_keys | has_log | has_producers | has_ledger | has_cleaning |
                has_open_transactions | has_offset_resets | has_picked | is_exclusively_used) ||
       ((there & has_keys) != 0) != bool(keys))
     return false;
@@ -269,6 +272,7 @@ bool QueueRecord::decode_rare(ByteReader& in) {
   if ((there & has_aside_keys) != 0 && !decode_aside_keys(in, aside_keys.edit())) return false;
   if ((there & has_log) != 0 && !(stream && messages.decode_log(in))) return false;
   if ((there & has_producers) != 0 && !producers.edit().decode(in)) return false;
+  if ((there & has_ledger) != 0 && !ledger.decode(in)) return false;
   if ((there & has_cleaning) != 0 && !(stream && cleaning.edit().decode(in))) return false;
   if ((there & has_open_transactions) != 0 && !(stream && transactions.edit().decode(in)))
     return false;

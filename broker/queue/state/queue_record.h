@@ -19,6 +19,7 @@
 #include "broker/log/transactions/open_transactions.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/index/message_levels.h"
+#include "broker/queue/ledger/ledger.h"
 #include "broker/queue/settings.h"
 #include "broker/queue/state/delayed_messages.h"
 #include "broker/queue/state/prepared_messages.h"
@@ -59,7 +60,8 @@ struct QueueRecord {
   // Only with x-consumer-disconnected-timeout: the messages below these were certainly handed out.
   Lazy<std::map<LevelNumber, Ordinal>> delivered;
   Lazy<absl::btree_set<Ordinal>> picked;  // and so were these, to consumers with a filter
-  MessageLevels messages;
+  Ledger ledger;
+  MessageLevels messages;  // they leave only through ledger/removals.h
   DelayedMessages delayed;
   Lazy<DuplicateWindow> duplicates;
   std::unique_ptr<PreparedMessages> prepared;  // null: none was since it was restored
@@ -112,6 +114,8 @@ struct QueueRecord {
   void make_books();
   // What is neither ready nor held: delayed or prepared.
   std::uint64_t aside() const { return delayed.size() + (prepared ? prepared->size() : 0); }
+  // What the ledger counts as present.
+  std::uint64_t present() const { return messages.size() + aside(); }
   std::uint64_t aside_octets() const {
     return delayed.octets() + (prepared ? prepared->octets() : 0);
   }

@@ -59,6 +59,44 @@ void QueueTable::share_settings(QueueRecord& record) const {
   }
 }
 
+void QueueTable::apply(const LedgerFacts& facts) {
+  for (const LedgerOpening& opening : facts.openings)
+    if (QueueRecord* record = find(opening.queue)) {
+      record->ledger.open(opening.vhost, record->present());
+      mark_changed(opening.queue);
+    }
+  for (const VhostKey vhost : facts.deleted_vhosts)
+    ended_with_queues_.erase(vhost);
+}
+
+void QueueTable::note(QueueId id, Incident incident, std::uint64_t messages) {
+  QueueRecord* record = find(id);
+  if (record == nullptr || !record->ledger.is_open()) return;
+  record->ledger.note(incident, messages);
+  mark_changed(id);
+}
+
+void QueueTable::count_ended(VhostKey vhost, std::uint64_t messages) {
+  if (vhost && messages > 0) ended_with_queues_[vhost] += messages;
+}
+
+void QueueTable::encode_ended(ByteWriter& out) const {
+  out.varint(ended_with_queues_.size());
+  for (const auto& [vhost, messages] : ended_with_queues_) {
+    out.varint(vhost.value);
+    out.varint(messages);
+  }
+}
+
+bool QueueTable::decode_ended(ByteReader& in) {
+  const std::uint64_t count = in.varint();
+  for (std::uint64_t i = 0; i < count && in.ok(); ++i) {
+    const VhostKey vhost(in.varint());
+    count_ended(vhost, in.varint());
+  }
+  return in.ok() && count > 0 && ended_with_queues_.size() == count;
+}
+
 void QueueTable::note_removed(QueueId id, CatalogIndex deleted) {
   CatalogIndex& remembered = removed_[id];
   remembered = std::max(remembered, deleted);

@@ -15,6 +15,8 @@
 
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
+#include "broker/queue/ledger/ledger.h"
+#include "broker/queue/ledger/ledger_facts.h"
 #include "broker/queue/state/queue_record.h"
 
 namespace warren::queue {
@@ -60,6 +62,19 @@ class QueueTable {
   void store_arrivals();
   bool stores_arrivals() const { return stores_arrivals_; }
 
+  // --- Ledgers. REQUIRES: feature level 6.
+
+  void apply(const LedgerFacts& facts);
+  // Counts an incident in the ledger of a queue, if the queue exists.
+  void note(QueueId id, Incident incident, std::uint64_t messages = 1);
+  // By vhost, the messages that were in its queues when these were deleted, and the dead letters of
+  // deleted queues that then reached no queue. It may still have deleted vhosts.
+  const std::map<VhostKey, std::uint64_t>& ended_with_queues() const { return ended_with_queues_; }
+  void count_ended(VhostKey vhost, std::uint64_t messages);
+  void encode_ended(ByteWriter& out) const;
+  // Returns false if malformed.
+  bool decode_ended(ByteReader& in);
+
   // --- Removed ids are remembered, so that a leader with an old catalog cannot create them again.
 
   // `deleted` is the catalog entry that deleted the queue.
@@ -92,6 +107,7 @@ class QueueTable {
   std::map<QueueId, CatalogIndex> removed_;
   CatalogIndex forgotten_;
   std::set<QueueId> changed_;
+  std::map<VhostKey, std::uint64_t> ended_with_queues_;
   bool stores_arrivals_ = false;
 };
 

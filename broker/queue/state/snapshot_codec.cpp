@@ -34,7 +34,8 @@ enum GroupSection : std::uint64_t {
   fencing_epoch_section = 8,
   arrivals_section = 16,  // empty
   moves_section = 32,
-  all_sections = 63
+  ended_section = 64,  // feature level 6
+  all_sections = 127
 };
 
 std::uint64_t sections_of(const MachineState& state) {
@@ -45,6 +46,7 @@ std::uint64_t sections_of(const MachineState& state) {
   if (state.last_fencing_epoch) sections |= fencing_epoch_section;
   if (state.queues.stores_arrivals()) sections |= arrivals_section;
   if (!state.moves.empty() || !state.copies.all().empty()) sections |= moves_section;
+  if (!state.queues.ended_with_queues().empty()) sections |= ended_section;
   return sections;
 }
 
@@ -54,9 +56,11 @@ void encode_sections(ByteWriter& out, const MachineState& state) {
   if ((sections & annotations_section) != 0) state.annotations.encode(out);
   if ((sections & transactions_section) != 0) state.transactions.encode(out);
   if ((sections & fencing_epoch_section) != 0) out.varint(state.last_fencing_epoch.value);
-  if ((sections & moves_section) == 0) return;
-  state.moves.encode(out);
-  state.copies.encode(out);
+  if ((sections & moves_section) != 0) {
+    state.moves.encode(out);
+    state.copies.encode(out);
+  }
+  if ((sections & ended_section) != 0) state.queues.encode_ended(out);
 }
 
 bool decode_sections(ByteReader& in, MachineState& state) {
@@ -68,6 +72,7 @@ bool decode_sections(ByteReader& in, MachineState& state) {
   if ((sections & arrivals_section) != 0) state.queues.store_arrivals();
   if ((sections & moves_section) != 0 && !(state.moves.decode(in) && state.copies.decode(in)))
     return false;
+  if ((sections & ended_section) != 0 && !state.queues.decode_ended(in)) return false;
   return sections <= all_sections;
 }
 

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "broker/queue/ledger/removals.h"
+
 namespace warren::queue {
 
 namespace {
@@ -42,7 +44,7 @@ void StreamAborts::step(QueueRecord& record, EntryIndex entry, Effects& effects)
       if (++visited == pages_.page_rows()) reached = row.end();
       return row.end() < reached;
     });
-  if (!changes.empty()) record.messages.replace_in_log(changes, entry);
+  if (!changes.empty()) replace_rows(record, changes, entry, Removal::rolled_back);
   record.transactions.edit().advance_abort(reached);
   if (reached >= left.end) effects.grown.push_back(record.id);
   queues_.mark_changed(record.id);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/queue/ledger/removals.h"
 #include "broker/queue/stream/stream_rows.h"
 
 namespace warren::queue {
@@ -105,7 +106,7 @@ Outcome StreamCleaning::regroup(const Cleaning& cleaning, Effects& effects) {
   for (const log::Row& row : rows)
     bodies_.release(row.id, effects);
   if (!changes.empty()) {
-    record->messages.replace_in_log(changes, cleaning.entry);
+    replace_rows(*record, changes, cleaning.entry, Removal::compaction);
     record->cleaning.edit().regrouped_at = cleaning.entry;
   }
   record->cleaning.edit().regrouping = command->progress;
@@ -164,7 +165,7 @@ void StreamCleaning::change_rows(QueueRecord& record, std::span<const Change> ch
     if (is_in_index(record, row)) {
       of_index.push_back({row.offset, replacement});
     } else {
-      record.messages.erase(row.id);
+      remove_message(record, row.id, Removal::compaction);
       record.stream->note_gap(record.messages.top().messages);
     }
     bodies_.release(row.id, effects);
@@ -173,7 +174,7 @@ void StreamCleaning::change_rows(QueueRecord& record, std::span<const Change> ch
     if (LargeBodies::Parts parts = bodies_.take_upload(upload); !parts.empty())
       bodies_.attach_parts(replacement->id, std::move(parts), 1, effects);
   }
-  if (!of_index.empty()) record.messages.replace_in_log(of_index, entry);
+  if (!of_index.empty()) replace_rows(record, of_index, entry, Removal::compaction);
   record.cleaning.edit().changed_at = entry;
   record.stream->trim_times(first_row(record)->offset);
   streams_.update_timer(record);

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "broker/base/check.h"
+#include "broker/queue/ledger/removals.h"
 #include "broker/queue/stream/stream_rows.h"
 
 namespace warren::queue {
@@ -76,7 +77,7 @@ void StreamLog::compact(QueueRecord& record, const Message& newest, Stamp now, E
   const auto drop_at = [&](Ordinal old) {
     const auto message = record.messages.find(old);
     if (!message) return;
-    drop(record, *message, effects);
+    drop(record, *message, Removal::compaction, effects);
     record.stream->note_gap(record.messages.top().messages);
   };
   if (const auto replaced = record.keys->add(newest.id, ordinal, newest.size == 0, now))
@@ -106,9 +107,11 @@ std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& 
     const bool too_much =
         (record.messages.size() > max_messages || record.messages.octets() > max_bytes) &&
         !is_newest_before_markers(record, *first);
-    if (!too_old && (!too_much || is_newest) && first->end() > record.stream->first()) break;
+    const bool is_over_limit = too_old || (too_much && !is_newest);
+    if (!is_over_limit && first->end() > record.stream->first()) break;
     if (has_holds() && holds_.keeps(record.id, first->offset, now, record.messages.octets())) break;
-    drop(record, message_of(*first), effects);
+    drop(record, message_of(*first), is_over_limit ? Removal::retention : Removal::deleted,
+         effects);
     record.stream->trim(is_newest ? record.messages.top().next : first->end());
     ++dropped;
     trimmed = true;
@@ -134,8 +137,9 @@ std::size_t StreamLog::trim_tail(QueueRecord& record, Stamp now, Effects& effect
   return dropped;
 }
 
-void StreamLog::drop(QueueRecord& record, const Message& message, Effects& effects) {
-  record.messages.erase(message.id);
+void StreamLog::drop(QueueRecord& record, const Message& message, Removal reason,
+                     Effects& effects) {
+  remove_message(record, message.id, reason);
   if (!record.tail || !record.tail->contains(message.ordinal)) bodies_.release(message.id, effects);
 }
 
@@ -193,6 +197,8 @@ void StreamLog::attach_index(QueueRecord& record) {
 IndexResult StreamLog::add_to_index(QueueRecord& record, const Enqueue& command, std::uint32_t size,
                                     Effects& effects) {
   const IndexResult result = record.index->add(command, size, effects);
+  if (result == IndexResult::stored) record.ledger.receive(1);
+  if (result == IndexResult::refused) record.ledger.note(Incident::refused);
   queues_.mark_changed(record.id);
   timers_.update(record);
   return result;

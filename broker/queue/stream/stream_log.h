@@ -13,6 +13,7 @@
 #include "broker/queue/client_command.h"
 #include "broker/queue/effects.h"
 #include "broker/queue/enqueue.h"
+#include "broker/queue/ledger/ledger.h"
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/queue_record.h"
 #include "broker/queue/state/queue_table.h"
@@ -92,7 +93,7 @@ class StreamLog {
   void compact(QueueRecord& record, const Message& newest, Stamp now, Effects& effects);
   std::size_t apply_retention(QueueRecord& record, Stamp now, Effects& effects);
   std::size_t trim_tail(QueueRecord& record, Stamp now, Effects& effects);
-  void drop(QueueRecord& record, const Message& message, Effects& effects);
+  void drop(QueueRecord& record, const Message& message, Removal reason, Effects& effects);
 
   QueueTable& queues_;
   BodyReferences& bodies_;

@@ -17,6 +17,8 @@
 #include "broker/base/result.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/facts.h"
+#include "broker/queue/ledger/ledger.h"
+#include "broker/queue/ledger/ledger_facts.h"
 #include "broker/queue/state/machine.h"
 
 namespace warren::queue_group {
@@ -72,6 +74,7 @@ struct SealFound {
 struct DeadLetterDone {
   QueueId queue;
   queue::DeadLetterNumber number;
+  queue::VhostKey lost_in{};  // feature level 6: its vhost, if it has reached no queue
   bool operator==(const DeadLetterDone&) const = default;
 };
 
@@ -118,6 +121,7 @@ struct QueueEntry {
   bool stores_arrivals = false;  // see queue::QueueTable::store_arrivals()
   // This entry adds no sequenced producer to these streams. Needs feature level 5.
   std::vector<QueueId> refuses_producers;
+  queue::LedgerFacts ledgers;
 
   // True if the entry has anything other than batches.
   bool has_facts() const {
@@ -125,7 +129,7 @@ struct QueueEntry {
            !marks.empty() || !lapses.empty() || !ended.empty() || !removed.empty() ||
            forget_removed || !consumed.empty() || !drops.empty() || !returns.empty() ||
            !dead_done.empty() || !read_through.empty() || !uses.empty() || enables_stream_timers ||
-           stores_arrivals;
+           stores_arrivals || !ledgers.empty();
   }
   bool empty() const { return batches.empty() && !has_facts(); }
 };

@@ -191,6 +191,33 @@ void put_own(const QueueEntry& entry, proto::EntryHeader& header) {
   }
 }
 
+void put_ledgers(const QueueEntry& entry, proto::EntryHeader& header) {
+  for (const queue::LedgerOpening& opening : entry.ledgers.openings) {
+    header.add_ledger_queue(opening.queue.value);
+    header.add_ledger_vhost(opening.vhost.value);
+  }
+  for (const queue::VhostKey vhost : entry.ledgers.deleted_vhosts)
+    header.add_deleted_vhost(vhost.value);
+  if (std::ranges::any_of(entry.dead_done, [](const auto& done) { return bool(done.lost_in); }))
+    for (const DeadLetterDone& done : entry.dead_done)
+      header.add_dead_done_lost_in(done.lost_in.value);
+}
+
+// Returns false if malformed. REQUIRES: `out` has the finished dead letters.
+bool get_ledgers(const proto::EntryHeader& h, QueueEntry& out) {
+  if (h.ledger_vhost_size() != h.ledger_queue_size() ||
+      (h.dead_done_lost_in_size() != 0 && h.dead_done_lost_in_size() != h.dead_done_queue_size()))
+    return false;
+  for (int i = 0; i < h.ledger_queue_size(); ++i)
+    out.ledgers.openings.push_back(
+        {QueueId(h.ledger_queue(i)), queue::VhostKey(h.ledger_vhost(i))});
+  for (const std::uint64_t vhost : h.deleted_vhost())
+    out.ledgers.deleted_vhosts.emplace_back(vhost);
+  for (int i = 0; i < h.dead_done_lost_in_size(); ++i)
+    out.dead_done[static_cast<std::size_t>(i)].lost_in = queue::VhostKey(h.dead_done_lost_in(i));
+  return true;
+}
+
 // False: malformed.
 bool get_drops(const proto::EntryHeader& h, std::vector<queue::DropFact>& out) {
   if (h.expel_reason_size() != h.expel_queue_size() ||
@@ -199,7 +226,9 @@ bool get_drops(const proto::EntryHeader& h, std::vector<queue::DropFact>& out) {
   MessageDeltas messages;
   for (int i = 0; i < h.expel_queue_size(); ++i) {
     const std::uint32_t reason = h.expel_reason(i);
-    if (reason > static_cast<std::uint32_t>(queue::DeathReason::delivery_limit)) return false;
+    if (reason > std::to_underlying(queue::DeathReason::delivery_limit) &&
+        reason != std::to_underlying(queue::DeathReason::damaged))
+      return false;
     out.push_back({QueueId(h.expel_queue(i)), static_cast<queue::DeathReason>(reason), {}});
     if (!messages.get(h.expel_count(i), h.expel_entry(), h.expel_slot(), out.back().messages))
       return false;
@@ -400,6 +429,7 @@ std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry) {
   for (QueueId stream : entry.refuses_producers)
     header.add_refuses_producers(stream.value);
   put_own(entry, header);
+  put_ledgers(entry, header);
   std::size_t octets = 0;
   bool compressed = false;
   for (const EntryBatch& batch : entry.batches) {
@@ -444,6 +474,7 @@ Result<QueueEntry> decode_entry_slice(Bytes data) {
     entry.configures.push_back({QueueId(configure.queue()), configure.settings()});
   entry.policies_at = CatalogIndex(header.policies_at());
   if (auto wrong = get_own(header, entry)) return malformed_entry(*wrong);
+  if (!get_ledgers(header, entry)) return malformed_entry("ledgers");
   Bytes rest(plain.owner(), *octets);
   entry.batches.reserve(static_cast<std::size_t>(header.batch_size()));
   for (const auto& in : header.batch()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/catalog/level_6.h"
 #include "broker/queue/stream/stream_readers.h"
 #include "broker/queue_group/annotated_content.h"
 
@@ -219,8 +220,9 @@ bool Deliveries::note_lost(const queue::Delivery& delivery, bool filled) {
   const queue::QueueRecord* record = group_.machine().find(delivery.queue);
   const auto message = record ? record->messages.find(delivery.held.message) : std::nullopt;
   if (!message || (filled && (message->octets() == 0 || !delivery.parts.empty()))) return false;
-  if (!record->stream)
-    lost_.drops.push_back({delivery.queue, queue::DeathReason::expired, {message->id}});
+  const auto reason = reconciler_.snapshot().allows(catalog::level_6) ? queue::DeathReason::damaged
+                                                                      : queue::DeathReason::expired;
+  if (!record->stream) lost_.drops.push_back({delivery.queue, reason, {message->id}});
   return true;
 }
 

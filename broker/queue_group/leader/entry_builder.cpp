@@ -7,7 +7,9 @@
 #include <utility>
 #include <variant>
 
+#include "broker/catalog/level_6.h"
 #include "broker/catalog/topics/write_locks.h"
+#include "broker/catalog/vhost_key.h"
 #include "broker/queue_group/codec/compression.h"
 
 namespace warren::queue_group {
@@ -104,8 +106,14 @@ void EntryBuilder::add(queue::Needs& needs) {
   move_all(needs.returns, entry.returns);
 }
 
-void EntryBuilder::add(std::vector<DeadLetterDone> letters) {
-  move_all(letters, next_.entry.dead_done);
+void EntryBuilder::add(const std::vector<DeadLetterAnswer>& letters) {
+  const catalog::Snapshot& catalog = reconciler_.snapshot();
+  for (const DeadLetterAnswer& letter : letters) {
+    DeadLetterDone& done = next_.entry.dead_done.emplace_back(letter.queue, letter.number);
+    if (!letter.is_lost || !catalog.allows(catalog::level_6)) continue;
+    if (const auto* source = group_.machine().dead_letters().find(letter.queue))
+      done.lost_in = catalog::vhost_key(catalog, source->route.vhost);
+  }
 }
 
 bool EntryBuilder::is_complete() const {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/queue/stamp_clock.h"
+#include "broker/queue_group/dead_letter_job.h"
 #include "broker/queue_group/leader/entries_in_flight.h"
 #include "broker/queue_group/leader/resolver.h"
 #include "broker/queue_group/moves/publish_throttle.h"
@@ -21,7 +22,7 @@ class EntryBuilder {
 
   void add(SessionId session, session::Batch batch);
   void add(queue::Needs& needs);  // moves the facts out of `needs`
-  void add(std::vector<DeadLetterDone> letters);
+  void add(const std::vector<DeadLetterAnswer>& letters);
   void on_applied() { in_flight_.applied(group_.state.applied()); }
 
   // Moves the waiting batches into the next entry, even if that is proposed later, so that a settle

@@ -49,6 +49,7 @@ void Reconciler::on_catalog(std::shared_ptr<const catalog::Snapshot> catalog,
 void Reconciler::on_applied(const QueueApplied& applied) {
   for (QueueId queue : applied.queues.configured)
     policies_.add(queue);
+  ledgers_.on_applied(group_.machine().queues(), applied.queues);
   std::erase_if(creating_, [&machine = group_.machine()](const auto& item) {
     return machine.find(item.first) != nullptr || machine.queues().was_removed(item.first);
   });
@@ -105,6 +106,7 @@ const queue::Settings* Reconciler::touch(QueueId queue, QueueEntry& entry) {
   ByteWriter writer;
   settings.encode(writer);
   entry.creates.push_back({queue, writer.take()});
+  LedgerWatch::open(queue, *catalog_, entry.ledgers);
   entry.policies_at = catalog_->policies()->changed();
   return &settings;
 }
@@ -175,13 +177,14 @@ void Reconciler::compare_all() {
 bool Reconciler::look(QueueEntry& entry) {
   if (!compared_ && std::exchange(compared_at_, catalog_->index()) != catalog_->index())
     compare_all();
+  const bool has_more_ledgers = ledgers_.look(group_.machine().queues(), *catalog_, entry.ledgers);
   // After a restart, this node's policies can be older than the group's for a while.
   const CatalogIndex known = catalog_->policies()->changed();
-  if (known < group_.machine().policies_at()) return false;
+  if (known < group_.machine().policies_at()) return has_more_ledgers;
   for (QueueCreate& change : policies_.look(group_.machine(), *catalog_))
     entry.configures.push_back(std::move(change));
   if (!entry.configures.empty()) entry.policies_at = known;
-  return policies_.busy();
+  return policies_.busy() || has_more_ledgers;
 }
 
 // A local group has no stream queues.
@@ -199,7 +202,7 @@ bool Reconciler::may_store_arrivals() const {
 bool Reconciler::has_facts() const {
   return !to_create_.empty() || !to_remove_.empty() || !to_end_.empty() ||
          ((may_enable_stream_timers() || may_store_arrivals()) &&
-          group_.machine().queue_count() > 0);
+          group_.machine().queues().size() > 0);
 }
 
 void Reconciler::add_facts(QueueEntry& entry) {
@@ -209,9 +212,10 @@ void Reconciler::add_facts(QueueEntry& entry) {
     entry.ended.push_back(session);
   for (QueueId queue : std::exchange(to_remove_, {}))
     entry.removed.push_back({queue, catalog_->index()});
-  if (may_enable_stream_timers() && (group_.machine().queue_count() > 0 || !entry.creates.empty()))
+  if (may_enable_stream_timers() &&
+      (group_.machine().queues().size() > 0 || !entry.creates.empty()))
     entry.enables_stream_timers = enabling_stream_timers_ = true;
-  if (may_store_arrivals() && (group_.machine().queue_count() > 0 || !entry.creates.empty()))
+  if (may_store_arrivals() && (group_.machine().queues().size() > 0 || !entry.creates.empty()))
     entry.stores_arrivals = storing_arrivals_ = true;
   if (entry.empty() || floor_ <= std::exchange(last_forget_floor_, floor_)) return;
   if (group_.machine().queues().remembers_removed(floor_))

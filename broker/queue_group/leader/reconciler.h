@@ -11,6 +11,7 @@
 
 #include "broker/catalog/catalog.h"
 #include "broker/queue_group/leader/leader_config.h"
+#include "broker/queue_group/leader/ledger_watch.h"
 #include "broker/queue_group/leader/policy_watch.h"
 
 namespace warren::queue_group {
@@ -64,6 +65,7 @@ class Reconciler {
   std::set<QueueId> to_create_, to_remove_;
   std::set<SessionId> to_end_;
   PolicyWatch policies_;
+  LedgerWatch ledgers_;
   bool compared_ = false;  // compare_all() has run on a catalog as recent as the group
   bool enabling_stream_timers_ = false, storing_arrivals_ = false;  // proposed in this term
   std::optional<CatalogIndex> compared_at_;

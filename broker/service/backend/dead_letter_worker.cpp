@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/catalog/level_6.h"
 #include "broker/runtime/log.h"
 #include "broker/service/backend/prepared_check.h"
 
@@ -10,7 +11,23 @@ namespace warren::service {
 
 namespace {
 constexpr std::size_t most_told_cycles = 1024;  // beyond this, cycles are reported again
+
+// The letter counts as lost until a queue has stored it.
+queue_group::DeadLetterAnswer first_answer(const queue_group::DeadLetterJob& job,
+                                           const AddressedLetter& to) {
+  return {job.queue, job.number, to.found || !job.route.retained, job.reached, job.reached.empty()};
 }
+
+// One full queue rejects the publish, although the others of its group have stored it.
+bool is_stored_by(const AddressedLetter::Target& target, const queue::Outcome& outcome) {
+  if (outcome.code != queue::OutcomeCode::rejected) return outcome.code == queue::OutcomeCode::ok;
+  const auto has_accepted = [&](QueueId id) {
+    return (outcome.value & queue::refusal_bit(id)) == 0;
+  };
+  return target.buries || (outcome.value != 0 && std::ranges::any_of(target.queues, has_accepted));
+}
+
+}  // namespace
 
 DeadLetterWorker::DeadLetterWorker(Groups& groups, Definitions& definitions, Answer answer)
     : groups_(groups),
@@ -44,9 +61,7 @@ void DeadLetterWorker::start(Waiting letter) {
                            ? address_question(job, *definitions_.catalog())
                            : address_letter(job, *definitions_.catalog(), definitions_.self());
   tell_cycles(job, to.cycles);
-  if (to.targets.empty())
-    return answer(letter.source,
-                  {job.queue, job.number, to.found || !job.route.retained, job.reached});
+  if (to.targets.empty()) return answer(letter.source, first_answer(job, to));
   if (job.parts.empty()) return publish(letter, std::move(to), nullptr);
   const std::uint32_t number = last_upload_ + 1;
   last_upload_ += static_cast<std::uint32_t>(to.targets.size());
@@ -73,15 +88,14 @@ void DeadLetterWorker::publish(const Waiting& letter, AddressedLetter to, const 
   const std::uint64_t first = last_tag_ + 1;
   last_tag_ += to.targets.size();
   const queue_group::DeadLetterJob& job = letter.job;
-  under_way_[first] = {letter.source,
-                       {job.queue, job.number, to.found || !job.route.retained, job.reached},
-                       job.route.retained,
-                       to.targets,
+  under_way_[first] = {letter.source, first_answer(job, to), job.route.retained, to.targets,
                        to.targets.size()};
   queue::Publish command = std::move(to.publish);
+  const bool may_name_refusers = definitions_.catalog()->allows(catalog::level_6);
   for (std::size_t i = 0; i < to.targets.size(); ++i) {
     command.origin = {channel_, first + i};
     command.queues = to.targets[i].queues;
+    command.names_refusers = may_name_refusers && command.queues.size() > 1;
     if (upload != nullptr) {
       command.upload = upload_id(*upload, i);
       command.upload_octets = upload->octets;
@@ -118,6 +132,7 @@ void DeadLetterWorker::on_outcomes(std::span<const queue::CommandOutcome> outcom
     const std::uint64_t number = told.origin.tag - at->first;
     if (number >= letter.targets.size()) continue;
     const AddressedLetter::Target& target = letter.targets[number];
+    if (is_stored_by(target, told.outcome)) letter.answer.is_lost = false;
     if (has_it(letter, target, told.outcome.code))
       letter.answer.reached.insert(letter.answer.reached.end(), target.queues.begin(),
                                    target.queues.end());

@@ -151,6 +151,7 @@ constexpr bool may_die(QueueKind kind, queue::DeathReason reason) {
     case queue::DeathReason::rejected:
       return kind == QueueKind::dead_letters;
     case queue::DeathReason::undecided:
+    case queue::DeathReason::damaged:
       return false;
   }
   return false;

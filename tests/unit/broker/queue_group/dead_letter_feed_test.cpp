@@ -31,7 +31,7 @@ class Feed : public testing::Test {
   }
   // As the log does, later.
   void apply_done() {
-    for (const DeadLetterDone& done : feed->take_done())
+    for (const DeadLetterAnswer& done : feed->take_done())
       letters.finish(done.queue, done.number);
   }
 

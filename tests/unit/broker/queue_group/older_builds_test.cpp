@@ -48,7 +48,7 @@ TEST_P(OlderBuilds, LeftAQueueGroupsLogAndSnapshotThatSayTheSame) {
   }
   EXPECT_EQ(queue::broken_invariant(applied.machine()), "");
   EXPECT_EQ(queue::broken_invariant(restored.machine()), "");
-  EXPECT_GT(applied.machine().queue_count(), 0u);
+  EXPECT_GT(applied.machine().queues().size(), 0u);
   EXPECT_EQ(restored.digest(), applied.digest());
 }
 

@@ -5,6 +5,7 @@
 #include "broker/protocols/mqtt/codec/topic.h"
 #include "broker/protocols/mqtt/state/retained/topic_search.h"
 #include "broker/queue/enqueue.h"
+#include "broker/queue/ledger/removals.h"
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/queue_record.h"
 
@@ -25,11 +26,12 @@ bool RetainedStore::has_room_for(std::string_view topic) const {
          (bytes <= spare_topic_bytes || (bytes - spare_topic_bytes) / average_topic_bytes < limit);
 }
 
-void RetainedStore::drop(std::optional<Ordinal> ordinal, queue::Effects& effects) {
+void RetainedStore::drop(std::optional<Ordinal> ordinal, queue::Removal reason,
+                         queue::Effects& effects) {
   if (!ordinal) return;
   const std::optional<queue::Message> message = record_.messages.find(*ordinal);
   CHECK(message.has_value(), "retained store {} has no message {}", record_.id, *ordinal);
-  record_.messages.erase(message->id);
+  queue::remove_message(record_, message->id, reason);
   bodies_.release(message->id, effects);
 }
 
@@ -47,7 +49,7 @@ queue::IndexResult RetainedStore::add(const queue::Enqueue& command, std::uint32
       command.headers != nullptr ? command.headers->index_key(*this) : "";
   if (topic.empty() || topic.size() > RetainedTopics::max_name_bytes) return IndexResult::refused;
   if (size == 0) {
-    drop(topics_.erase(topic), effects);
+    drop(topics_.erase(topic), queue::Removal::compaction, effects);
     return IndexResult::deleted;
   }
   if (command.restored == nullptr && !has_room_for(topic) && !topics_.contains(topic)) {
@@ -59,7 +61,7 @@ queue::IndexResult RetainedStore::add(const queue::Enqueue& command, std::uint32
   const queue::LevelNumber only;
   const Ordinal ordinal = record_.messages.next(only);
   record_.messages.append(only, {ordinal, command.message, size, command.properties, {}});
-  drop(topics_.put({topic, ordinal, deadline}), effects);
+  drop(topics_.put({topic, ordinal, deadline}), queue::Removal::compaction, effects);
   return IndexResult::stored;
 }
 
@@ -68,7 +70,7 @@ std::size_t RetainedStore::expire(Stamp now, std::size_t limit, queue::Effects& 
   for (; dropped < limit; ++dropped) {
     const std::optional<RetainedTopic> topic = topics_.next_to_expire();
     if (!topic || !topic->has_expired(now)) break;
-    drop(topics_.erase(topic->name), effects);
+    drop(topics_.erase(topic->name), queue::Removal::expired, effects);
   }
   return dropped;
 }

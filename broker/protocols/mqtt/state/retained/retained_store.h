@@ -9,6 +9,7 @@
 #include "broker/protocols/mqtt/state/retained/retained_topics.h"
 #include "broker/protocols/mqtt/state/retained/topic_parts.h"
 #include "broker/protocols/mqtt/state/retained_fences.h"
+#include "broker/queue/ledger/ledger.h"
 #include "broker/queue/stream/stream_index.h"
 
 namespace warren::mqtt {
@@ -45,7 +46,7 @@ class RetainedStore final : public queue::StreamIndex {
 
  private:
   bool has_room_for(std::string_view topic) const;
-  void drop(std::optional<Ordinal> ordinal, queue::Effects& effects);
+  void drop(std::optional<Ordinal> ordinal, queue::Removal reason, queue::Effects& effects);
 
   queue::QueueRecord& record_;
   queue::BodyReferences& bodies_;

@@ -91,7 +91,7 @@ TEST_F(QueueCopiesTest, TheInstalledQueueHasTheSourcesStateOnTheTargetsClock) {
 
   target_.create(moving, settings_, effects_);
   EXPECT_EQ(broken_invariant(target_), "");
-  EXPECT_EQ(target_.queue_count(), 1u);
+  EXPECT_EQ(target_.queues().size(), 1u);
   EXPECT_EQ(target_.queues().forgotten(), epoch_);
   const QueueRecord& record = *target_.find(moving);
   EXPECT_FALSE(record.messages.find(Ordinal(1)));
@@ -129,7 +129,7 @@ TEST_F(QueueCopiesTest, OnlyALaterEpochChangesACompleteCopy) {
   epoch_ = CatalogIndex(11);
   EXPECT_EQ(step(MoveAction::discard), OutcomeCode::ok);
   EXPECT_EQ(target_.live_entries().size(), 0u);
-  EXPECT_EQ(target_.queue_count(), 0u);
+  EXPECT_EQ(target_.queues().size(), 0u);
 }
 
 TEST_F(QueueCopiesTest, AQueueThatHasLeftCanReturnButNotUnderAnOldCatalog) {

@@ -71,7 +71,7 @@ TEST_F(DelayScheduleTest, TakingAPreparedMessageEndsItsTimeout) {
 TEST_F(DelayScheduleTest, DroppingAllReleasesDelayedAndPreparedMessages) {
   delay(record, 6, 100);
   prepare(7, false);
-  state.schedule.drop_all(record, effects);
+  state.schedule.drop_all(record, Removal::purged, effects);
   EXPECT_EQ(effects.dead_entries, (std::vector{EntryIndex(6), EntryIndex(7)}));
   EXPECT_FALSE(state.schedule.next_due());
 }

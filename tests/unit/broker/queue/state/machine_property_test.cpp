@@ -421,7 +421,7 @@ class Comparison {
   void compare() {
     EXPECT_EQ(broken_invariant(machine_), "") << "step " << step_;
     EXPECT_EQ(snapshot_of(machine_), snapshot_of(*twin_)) << "step " << step_;
-    EXPECT_EQ(machine_.queue_count(), model_.size());
+    EXPECT_EQ(machine_.queues().size(), model_.size());
     EXPECT_EQ(machine_.large_bodies().upload_count(), uploads_.size());
     EXPECT_EQ(machine_.dead_letters().size(), letters_.size());
     for (const auto& [number, letter] : letters_) {
