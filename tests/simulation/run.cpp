@@ -482,6 +482,10 @@ class Run {
   void last_checks() {
     world_.run_until(world_.now() + 2s);
     cluster_.checkers.at_end();
+    for (const auto& [queue, group] : workload_.queues())
+      if (Process* leader = cluster_.leader_of(group))
+        if (const queue::QueueRecord* record = leader->state(group)->machine().find(queue))
+          cluster_.checkers.check_ledger(*record);
     for (std::uint32_t g = 1; g <= cluster_.groups; ++g)
       compare(GroupId(g));
     for (int i = 0; i < 20 && !kept_in_store().empty(); ++i)

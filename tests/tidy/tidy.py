@@ -89,6 +89,11 @@ BANNED = (
      "coroutines start in runtime::spawn"),
 )
 
+# Messages leave a queue only with a reason.
+ERASES_MESSAGES = re.compile(r"\brecord_?(\.|->)messages\.(erase|retain|replace_in_log)\(|"
+                             r"\brecord_?(\.|->)(delayed|prepared)(\.|->)clear\(")
+MAY_ERASE_MESSAGES = "broker/queue/ledger/removals.cpp"
+
 # The only places that catch libraries' exceptions.
 MAY_CATCH = {"broker/runtime/spawn.cpp", "broker/main.cpp", "broker/ctl/main.cpp",
              "broker/perf/main.cpp",
@@ -251,6 +256,10 @@ def check_banned(tree):
             for number, line in enumerate(blanked(tree.text(path)).splitlines(), 1):
                 if expression.search(line) and "#include" not in line:
                     yield path, number, f"{why}: {line.strip()}"
+    for path in tree.code("broker"):
+        for number, line in enumerate(blanked(tree.text(path)).splitlines(), 1):
+            if path != MAY_ERASE_MESSAGES and ERASES_MESSAGES.search(line):
+                yield path, number, f"remove messages with a reason, through {MAY_ERASE_MESSAGES}"
     for path in tree.code(*CODE_FOLDERS):
         if path in MAY_CATCH:
             continue

@@ -141,6 +141,7 @@ class Planted(unittest.TestCase):
                      "void f() {\n  throw 1;\n}"):
             self.in_core("banned", line)
         self.in_core("banned", "void f() {\n  try {\n    g();\n  } catch (...) {\n  }\n}")
+        self.in_core("banned", "void f() {\n  record.messages.erase(id);\n}")
         self.write("broker/queue/queue.cpp", GOOD["broker/queue/queue.cpp"] +
                    '// no std::thread here, nor a throw\nauto s = "std::mutex rand()";\n')
         self.assertEqual(self.problems(), [])

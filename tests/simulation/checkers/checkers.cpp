@@ -306,6 +306,19 @@ void Checkers::on_acked(GroupId group, QueueId queue, MessageId message) {
                                  message.entry, message.slot));
 }
 
+void Checkers::check_ledger(const queue::QueueRecord& record) {
+  const auto count = [&record](const auto& messages) {
+    return static_cast<std::uint64_t>(std::ranges::count_if(
+        messages, [&](const auto& message) { return std::get<QueueId>(message) == record.id; }));
+  };
+  // Transactors also report their committed rejections as acks.
+  const bool tells_acks = kinds_[record.id] != QueueKind::transactional;
+  ledgers.compare(record, {.confirmed = count(confirmed_),
+                           .settled = count(settled_) - count(died_),
+                           .acknowledged = tells_acks ? count(acked_) : 0,
+                           .dropped = count(died_)});
+}
+
 void Checkers::at_end() {
   streams.at_end();
   for (const Key& key : buried_)

@@ -25,6 +25,7 @@
 #include "tests/simulation/checkers/transaction_checker.h"
 #include "tests/simulation/clients/queue_kinds.h"
 #include "tests/simulation/world.h"
+#include "tests/simulation/checkers/ledger_checker.h"
 
 namespace warren::simulation {
 
@@ -38,6 +39,7 @@ class Checkers {
         message_contents(world),
         histories(world),
         changes(world),
+        ledgers(world),
         timed(world),
         world_(world),
         stride_(mark_stride) {}
@@ -50,6 +52,7 @@ class Checkers {
   HistoryChecker histories;
   CreditChecker credit;
   ChangeChecker changes;
+  LedgerChecker ledgers;
   std::set<QueueId> paused;  // from the return of the pause until the call that resumes it
 
   // Raft's five safety properties.
@@ -87,6 +90,7 @@ class Checkers {
   }
   // After the drain.
   void at_end();
+  void check_ledger(const queue::QueueRecord& record);
 
   std::uint64_t confirmed() const { return confirmed_.size(); }
   std::uint64_t deliveries() const { return deliveries_; }

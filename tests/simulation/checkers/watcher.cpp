@@ -75,6 +75,8 @@ void Watcher::on_entry(GroupId group, const raft::Entry& entry) {
 }
 
 void Watcher::on_applied(GroupId group, const queue_group::QueueApplied& applied) {
+  if (const queue_group::QueueState* state = process_.state(group))
+    cluster_.checkers.ledgers.on_state(state->machine());
   if (is_local(group) || !cluster_.checks_entries) return;
   Seen& seen = groups_[group];
   queue_group::QueueApplied whole = applied;

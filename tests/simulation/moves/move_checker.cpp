@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 
 #include "tests/simulation/clients/queue_kinds.h"
 
@@ -122,6 +123,16 @@ void MoveChecker::check_calm_delivery(std::uint64_t connection, const queue::Del
   if (kind == MovingKind::single_active &&
       active_.try_emplace(delivery.queue, connection).first->second != connection)
     violation(copy, "went to another than the single active consumer");
+}
+
+std::optional<CountedMessages> MoveChecker::counted(QueueId queue) const {
+  if (!follows(queue) || kinds_.at(queue) == MovingKind::burying) return std::nullopt;
+  const auto count = [queue](auto&& copies) {
+    return static_cast<std::uint64_t>(std::ranges::count(copies, queue, &Copy::first));
+  };
+  return CountedMessages{.confirmed = count(confirmed_),
+                         .settled = count(std::views::keys(settled_)),
+                         .dropped = count(expired_)};
 }
 
 void MoveChecker::at_end() {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -13,6 +14,7 @@
 #include "broker/queue_group/queue_state.h"
 #include "tests/simulation/clients/key.h"
 #include "tests/simulation/world.h"
+#include "tests/simulation/checkers/ledger_checker.h"
 
 namespace warren::simulation {
 
@@ -53,6 +55,8 @@ class MoveChecker {
   bool was_settled(const Key& key, QueueId queue) const { return settled_.contains({queue, key}); }
   // After the queues are drained.
   void at_end();
+  // None for a queue in which a dead letter may have arrived twice, or that it does not follow.
+  std::optional<CountedMessages> counted(QueueId queue) const;
 
  private:
   using Copy = std::pair<QueueId, Key>;

@@ -265,6 +265,12 @@ void MovingQueues::finish() {
   for (MovingClient& client : clients_)
     client.close();
   checker_.at_end();
+  for (GroupId group(1); group.value <= cluster_.groups; ++group)
+    cluster_.leader_of(group)->state(group)->machine().for_each_queue(
+        [this](const queue::QueueRecord& record) {
+          if (const auto counted = checker_.counted(record.id))
+            cluster_.checkers.ledgers.compare(record, *counted);
+        });
   check_commits();
 }
 

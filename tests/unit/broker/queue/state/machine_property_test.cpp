@@ -117,6 +117,8 @@ class Comparison {
       removed_.clear();
     }
     both([&](Machine& m, Effects& e) { return m.create(id, made_with(id), e), Outcome(); });
+    if (id.value % 3 != 0)
+      both([&](Machine& m, Effects&) { return m.apply({{{id, VhostKey(1)}}, {}}), Outcome(); });
     if (!removed_.contains(id)) model_.try_emplace(id, ModelQueue{.settings = made_with(id)});
   }
   // As policies do: it gets the limits of another one, and stays what it is.
