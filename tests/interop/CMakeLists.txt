@@ -7,7 +7,7 @@ foreach(suite queues moving_in)
   warren_test(interop_${suite} PYTEST ${suite} PROPERTIES COST 900)
 endforeach()
 foreach(suite protocol amqp10 mqtt stomp stream_protocol kafka plugins settings controls federation
-              tls auth backup audit web_api)
+              tls auth backup audit web_api ledger)
   warren_test(interop_${suite} PYTEST ${suite} PROPERTIES COST 200)
 endforeach()
 

@@ -18,6 +18,7 @@
 #include "tests/simulation/checkers/content_checker.h"
 #include "tests/simulation/checkers/credit_checker.h"
 #include "tests/simulation/checkers/history_checker.h"
+#include "tests/simulation/checkers/ledger_checker.h"
 #include "tests/simulation/checkers/order_checker.h"
 #include "tests/simulation/checkers/retry_checker.h"
 #include "tests/simulation/checkers/stream_checker.h"
@@ -25,7 +26,6 @@
 #include "tests/simulation/checkers/transaction_checker.h"
 #include "tests/simulation/clients/queue_kinds.h"
 #include "tests/simulation/world.h"
-#include "tests/simulation/checkers/ledger_checker.h"
 
 namespace warren::simulation {
 

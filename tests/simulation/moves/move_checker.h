@@ -12,9 +12,9 @@
 #include <utility>
 
 #include "broker/queue_group/queue_state.h"
+#include "tests/simulation/checkers/ledger_checker.h"
 #include "tests/simulation/clients/key.h"
 #include "tests/simulation/world.h"
-#include "tests/simulation/checkers/ledger_checker.h"
 
 namespace warren::simulation {
 
