@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "broker/base/counted_nacks.h"
+#include "broker/json/deduplication_mark.h"
 #include "broker/migration/clients.h"
 #include "broker/migration/limits.h"
 
@@ -103,6 +104,8 @@ json::object movable(const json::value& definitions, const std::optional<std::st
       if (belongs(kind, entry) && !is_migration_artifact(kind, entry)) entries.push_back(entry);
   }
   const bool is_of_warren = text_at(definitions, "product_name") == "Warren";
+  for (json::value& queue : kept["queues"].get_array())
+    if (is_of_warren && queue.is_object()) json_util::mark_deduplication(queue.get_object(), false);
   for (json::value& binding : kept["bindings"].get_array()) {
     // Warren's first release does not export warren_arguments, and its "undefined" is a real
     // string.

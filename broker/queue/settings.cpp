@@ -46,6 +46,7 @@ enum Present : std::uint64_t {
   cleans_keys = 1ULL << 29,
   has_max_compaction_lag = 1ULL << 30,
   is_altered = 1ULL << 31,
+  keys_end_with_messages = 1ULL << 33,  // feature level 6
 };
 
 constexpr std::uint64_t history_bits = is_history | has_max_age;  // and not is_stream
@@ -65,6 +66,7 @@ std::uint64_t present(const Settings& s) {
   add(s.dead_letters.has_value(), has_dead_letters);
   add(s.retry != Retry(), has_retry);
   add(s.duplicates.keys > 0, has_duplicates);
+  add(s.duplicates.keys_end_with_messages, keys_end_with_messages);
   const bool history = s.stream && s.stream->max_messages;
   // What an older build refuses: it would take a history for a stream that never drops anything.
   if (history) return bits | history_bits;
@@ -154,6 +156,7 @@ bool decode_values(ByteReader& in, Settings& settings) {
     if (!settings.dead_letters) return false;
   }
   if ((bits & has_retry) != 0) settings.retry = decode_retry(in);
+  settings.duplicates.keys_end_with_messages = (bits & keys_end_with_messages) != 0;
   if ((bits & has_duplicates) != 0) {
     settings.duplicates.keys = in.varint();
     const bool timed = in.boolean();
@@ -199,6 +202,7 @@ Settings Settings::changed_to(const Settings& wanted) const {
   changed.strict_priorities = strict_priorities;
   changed.counts_returns = counts_returns;
   changed.order_key = order_key;
+  if (duplicates.keys_end_with_messages) changed.duplicates = duplicates;
   if (stream.has_value() != wanted.stream.has_value())
     changed.stream = stream;
   else if (stream)

@@ -73,12 +73,16 @@ Result<std::optional<std::uint64_t>> ttl_of(const amqp::PropertyScan& properties
   return static_cast<std::uint64_t>(value);
 }
 
-// A value of any type is accepted, and compared by its printed form.
+// Values are compared by their printed form. A void or a flag would be the same in all messages.
 queue::DuplicateKey duplicate_key_of(const amqp::PropertyScan& properties) {
   if (!properties.has_duplicate_key) return {};
   const amqp::FieldTable table = amqp::headers_of(properties);
   const amqp::FieldValue* value = table.find("x-deduplication-header");
-  if (value == nullptr) value = table.find("x-message-deduplication");
+  if (value == nullptr) {
+    value = table.find("x-message-deduplication");
+    if (value->get_if<bool>() != nullptr) return {};
+  }
+  if (value->get_if<amqp::Void>() != nullptr) return {};
   return queue_group::key_of_text(amqp::to_string(*value));
 }
 

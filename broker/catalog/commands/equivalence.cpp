@@ -4,6 +4,7 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/names.h"
+#include "broker/catalog/policy/cache_size.h"
 
 namespace warren::catalog {
 
@@ -22,7 +23,7 @@ std::string quoted(const std::string& type) {
 
 }  // namespace
 
-Result<void> check_equivalent(const QueueInfo& current, const DeclareQueue& received) {
+Result<void> check_equivalent(const QueueInfo& current, const DeclareQueue& received, Level level) {
   const bool mine = current.owned_by(received.node, received.incarnation, received.owner);
   if (current.exclusive != received.exclusive || (current.exclusive && !mine))
     return std::unexpected(queue_locked(current.name, current.vhost));
@@ -34,7 +35,8 @@ Result<void> check_equivalent(const QueueInfo& current, const DeclareQueue& rece
   if (current.auto_delete != received.auto_delete)
     return std::unexpected(inequivalent_argument(
         "auto_delete", resource, flag_text(received.auto_delete), flag_text(current.auto_delete)));
-  return check_equivalent_queue_arguments(current.arguments, received.arguments, resource);
+  return check_equivalent_queue_arguments(
+      current.arguments, with_equivalent_cache_size(current, received.arguments, level), resource);
 }
 
 Result<void> check_equivalent(const ExchangeInfo& current, const DeclareExchange& received) {

@@ -5,11 +5,12 @@
 #include "broker/base/result.h"
 #include "broker/catalog/commands/command.h"
 #include "broker/catalog/definitions.h"
+#include "broker/catalog/levels.h"
 
 namespace warren::catalog {
 
 // Errors: 405 for an exclusive queue that the declaring connection does not own, and 406.
-Result<void> check_equivalent(const QueueInfo& current, const DeclareQueue& received);
+Result<void> check_equivalent(const QueueInfo& current, const DeclareQueue& received, Level level);
 // Error: 406.
 Result<void> check_equivalent(const ExchangeInfo& current, const DeclareExchange& received);
 

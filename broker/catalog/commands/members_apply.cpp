@@ -8,7 +8,9 @@
 #include "broker/catalog/commands/layout_editor.h"
 #include "broker/catalog/jms/client_id_editor.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/level_6.h"
 #include "broker/catalog/placement.h"
+#include "broker/catalog/policy/cache_size.h"
 #include "broker/catalog/topics/epoch_editor.h"
 #include "broker/catalog/topics/topic_editor.h"
 #include "broker/catalog/unanswered_marks.h"
@@ -139,6 +141,7 @@ Result<void> Catalog::run(const RaiseLevel& command, Applied& applied) {
     forget_ids(tables_.vhosts);
     forget_ids(tables_.users);
   }
+  if (tables_.level < level_6 && command.level >= level_6) add_default_cache_sizes(tables_);
   const bool brings_topics = tables_.level < topics_level && command.level >= topics_level;
   tables_.level = std::max(tables_.level, command.level);
   if (brings_topics) TopicEditor(tables_, applied.effects.arguments_changed).on_level_reached();

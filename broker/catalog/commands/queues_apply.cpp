@@ -34,7 +34,7 @@ Result<void> Catalog::run(const DeclareQueue& command, Applied& applied) {
     return std::unexpected(not_found_vhost(command.vhost));
   if (const QueueInfo* queue = tables_.queues.find({command.vhost, command.name})) {
     applied.outcome.queue = queue->id;
-    if (auto same = check_equivalent(*queue, command); !same) return same;
+    if (auto same = check_equivalent(*queue, command, tables_.level); !same) return same;
     return check_same_order_key(*queue, command, tables_.level);
   }
   if (command.name.empty()) return std::unexpected(not_found_queue("", command.vhost));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/base/default_cache_size.h"
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/policy/effective_policy.h"
 #include "broker/catalog/policy/order_argument.h"
@@ -13,7 +14,6 @@ namespace warren::catalog {
 namespace {
 
 constexpr std::uint64_t default_delivery_limit = 20;
-constexpr std::uint64_t default_cache_size = 10'000;
 
 std::optional<std::uint64_t> limit(const Arguments& arguments, std::string_view name) {
   const auto value = integer_argument(arguments, name);

@@ -44,7 +44,7 @@ const queue::QueueRecord* record_of(cluster::Lane& lane, const catalog::QueueInf
 std::uint64_t memory_of(const queue::QueueRecord* record) {
   if (record == nullptr) return 0;
   return sizeof(*record) + record->messages.memory_octets() + record->delayed.memory_octets() +
-         record->duplicates->memory_octets();
+         record->duplicates->memory_octets() + record->message_keys->memory_bytes();
 }
 
 // One reactor's share of a round. It lives until that share is done.

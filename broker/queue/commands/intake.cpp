@@ -45,6 +45,16 @@ OrderKey order_key_in(const QueueRecord& record, const Enqueue& command) {
   return command.headers->order_key(record.settings->order_key);
 }
 
+// Call it just before the message is delayed or appended.
+void note_key(QueueRecord& record, const Enqueue& command) {
+  if (!command.duplicate || !record.settings->duplicates.keys_end_with_messages) return;
+  if (command.delay_ms > 0)
+    record.message_keys.edit().add(command.message, command.duplicate);
+  else
+    record.message_keys.edit().add(record.messages.next(record.level(command.priority)),
+                                   command.duplicate);
+}
+
 }  // namespace
 
 // One full queue rejects the whole publish, although the other queues keep the message.
@@ -205,6 +215,9 @@ bool Intake::is_duplicate(QueueRecord& record, const Enqueue& command) {
   if (command.preparation)  // its deduplication key counts only once it is committed
     return record.prepared && record.prepared->waits(command.preparation.id);
   const DuplicateWindow::Bounds& bounds = record.settings->duplicates;
+  // Dead letters are not deduplicated, so a backup can have several messages with one key.
+  if (bounds.keys_end_with_messages && command.duplicate)
+    return command.restored == nullptr && record.message_keys->contains(command.duplicate);
   if (bounds.keys == 0 || !command.duplicate) return false;
   queues_.mark_changed(record.id);
   return record.duplicates.edit().knows(command.duplicate, command.stamp, bounds);
@@ -241,6 +254,8 @@ void Intake::accept(QueueRecord& record, const Enqueue& command, std::uint32_t s
   if (bounds.keys > 0 && command.duplicate)
     record.duplicates.edit().add(command.duplicate, command.stamp, bounds);
   const LevelNumber level = record.level(command.priority);
+  if (command.restored == nullptr || command.restored->as != RestoredAs::dead_letter)
+    note_key(record, command);
   if (command.delay_ms > 0)
     return schedule_.delay(record, {command.stamp.next(command.delay_ms), command.message, size,
                                     command.properties, level, command.ttl_ms});

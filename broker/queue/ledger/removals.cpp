@@ -12,6 +12,7 @@ void forget_message(QueueRecord& record, const Message& message) {
   erase_key(record.returns, message.ordinal);
   erase_key(record.retries, message.ordinal);
   erase_key(record.picked, message.ordinal);
+  record.end_key(message.ordinal);
 }
 
 }  // namespace
@@ -75,11 +76,14 @@ void replace_rows(QueueRecord& record, std::span<const log::RowChange> changes, 
 void remove_taken(QueueRecord& record, MessageId message, Removal reason) {
   if (record.keys) record.keys->forget(message);
   erase_key(record.aside_keys, message);
+  record.end_key(message);
   record.ledger.remove(reason, 1);
 }
 
 void remove_all_aside(QueueRecord& record, Removal reason) {
   record.ledger.remove(reason, record.aside());
+  while (!record.message_keys->delayed().empty())
+    record.end_key(record.message_keys->delayed().begin()->first);
   record.delayed.clear();
   record.aside_keys.reset();
   if (record.prepared) record.prepared->clear();

@@ -36,6 +36,12 @@ void translate_aside(QueueRecord& record, std::int64_t shift_ms, const IdMap& as
   if (!record.aside_keys->empty())
     for (const auto& [id, key] : std::exchange(record.aside_keys.edit(), {}))
       record.aside_keys.edit()[aside.find(id).value()] = key;
+  if (const auto keys = record.message_keys->delayed(); !keys.empty()) {
+    for (const auto& [id, key] : keys)
+      record.end_key(id);
+    for (const auto& [id, key] : keys)
+      record.message_keys.edit().add(aside.find(id).value(), key);
+  }
   if (!record.prepared) return;
   const auto prepared = std::exchange(record.prepared, std::make_unique<PreparedMessages>());
   for (const auto& [id, original] : prepared->by_id()) {

@@ -186,6 +186,8 @@ bool QueueCopies::matches_state(QueueId queue, const Copy& copy) const {
   for_each_aside(record, check);
   for (const auto& [id, key] : *record.aside_keys)
     check(id, 0);
+  for (const auto& [id, key] : record.message_keys->delayed())
+    check(id, 0);
   for (const DeadLetter& letter : state->letters)
     check(letter.message, letter.size);
   for (const MovedState::Annotated& one : state->annotated)

@@ -55,6 +55,8 @@ std::optional<DelayedMessage> DelaySchedule::take_delayed(QueueRecord& record,
 void DelaySchedule::make_ready(QueueRecord& record, const DelayedMessage& due, Stamp now,
                                Effects& effects) {
   const Message message{{}, due.id, due.size, due.properties, {}};
+  if (!record.message_keys->empty())
+    record.message_keys.edit().make_ready(due.id, record.messages.next(due.level));
   if (record.stream)
     streams_.append(record, message, now, effects);
   else

@@ -27,8 +27,9 @@ struct DuplicateKey {
 class DuplicateWindow {
  public:
   struct Bounds {
-    std::uint64_t keys = 0;                // 0: the queue takes everything
+    std::uint64_t keys = 0;                // 0: the queue has no window
     std::optional<std::uint64_t> time_ms;  // how long a key is known
+    bool keys_end_with_messages = false;   // feature level 6: MessageKeys replaces the window
     bool operator==(const Bounds&) const = default;
   };
 

@@ -132,6 +132,11 @@ std::string broken_in_record(const Machine& machine, const QueueRecord& record) 
       return fmt::format("queue {}: picked ordinal {} does not exist", record.id, ordinal);
   if (!std::is_sorted(record.touched.begin(), record.touched.end()))
     return fmt::format("queue {}: touch bits out of order", record.id);
+  for (const auto& [ordinal, key] : record.message_keys->listed())
+    if (!record.messages.find(ordinal))
+      return fmt::format("queue {}: the key of ordinal {} has outlived it", record.id, ordinal);
+  if (record.message_keys->delayed().size() > record.delayed.size())
+    return fmt::format("queue {}: a key has outlived its delayed message", record.id);
   if (record.aside_keys->size() > record.aside())
     return fmt::format("queue {}: an order key has outlived its delayed message", record.id);
   if (record.index && record.index->size() != record.messages.size())

@@ -24,7 +24,8 @@ std::size_t record_memory_bytes(const QueueRecord& record) {
          (record.tail ? record.tail->messages().memory_octets() : 0) +
          (record.publishers ? record.publishers->memory_octets() : 0) +
          (record.prepared ? record.prepared->memory_octets() : 0) +
-         record.producers->memory_bytes() + record.transactions->memory_bytes();
+         record.producers->memory_bytes() + record.transactions->memory_bytes() +
+         record.message_keys->memory_bytes();
 }
 
 }  // namespace

@@ -33,6 +33,7 @@ enum Rare : std::uint64_t {
   has_log = 256,                  // feature level 4
   has_producers = 512,            // feature level 4
   has_ledger = 1024,              // feature level 6
+  has_message_keys = 2048,        // feature level 6
   has_cleaning = 8192,            // feature level 4
   has_open_transactions = 16384,  // feature level 5
   has_offset_resets = 32768,      // feature level 5
@@ -224,7 +225,8 @@ std::uint64_t QueueRecord::rare() const {
          (transactions->empty() ? 0 : has_open_transactions) |
          (stream && stream->has_recorded_resets() ? has_offset_resets : 0) |
          (ledger.is_open() ? has_ledger : 0) | (picked->empty() ? 0 : has_picked) |
-         (has_exclusive_consumer ? is_exclusively_used : 0);
+         (has_exclusive_consumer ? is_exclusively_used : 0) |
+         (message_keys->empty() ? 0 : has_message_keys);
 }
 
 void QueueRecord::encode_rare(ByteWriter& out) const {
@@ -243,6 +245,7 @@ void QueueRecord::encode_rare(ByteWriter& out) const {
   if (messages.log() != nullptr) messages.log()->encode(out);
   if (!producers->empty()) producers->encode(out);
   if (ledger.is_open()) ledger.encode(out);
+  if (!message_keys->empty()) message_keys->encode(out);
   if (!cleaning->empty()) cleaning->encode(out);
   if (!transactions->empty()) transactions->encode(out);
   if ((rare() & has_offset_resets) != 0) stream->encode_resets(out);
@@ -253,7 +256,8 @@ bool QueueRecord::decode_rare(ByteReader& in) {
   const std::uint64_t there = in.varint();
   if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered | has_restore |
                has_arrivals | has_aside_keys | has_log | has_producers | has_ledger | has_cleaning |
-               has_open_transactions | has_offset_resets | has_picked | is_exclusively_used) ||
+               has_open_transactions | has_offset_resets | has_picked | is_exclusively_used |
+               has_message_keys) ||
       ((there & has_keys) != 0) != bool(keys))
     return false;
   if ((there & has_publishers) != 0) {
@@ -273,6 +277,7 @@ bool QueueRecord::decode_rare(ByteReader& in) {
   if ((there & has_log) != 0 && !(stream && messages.decode_log(in))) return false;
   if ((there & has_producers) != 0 && !producers.edit().decode(in)) return false;
   if ((there & has_ledger) != 0 && !ledger.decode(in)) return false;
+  if ((there & has_message_keys) != 0 && !message_keys.edit().decode(in)) return false;
   if ((there & has_cleaning) != 0 && !(stream && cleaning.edit().decode(in))) return false;
   if ((there & has_open_transactions) != 0 && !(stream && transactions.edit().decode(in)))
     return false;

@@ -22,6 +22,7 @@
 #include "broker/queue/ledger/ledger.h"
 #include "broker/queue/settings.h"
 #include "broker/queue/state/delayed_messages.h"
+#include "broker/queue/state/message_keys.h"
 #include "broker/queue/state/prepared_messages.h"
 #include "broker/queue/state/publisher_book.h"
 #include "broker/queue/stream/stream_book.h"
@@ -64,6 +65,7 @@ struct QueueRecord {
   MessageLevels messages;  // they leave only through ledger/removals.h
   DelayedMessages delayed;
   Lazy<DuplicateWindow> duplicates;
+  Lazy<MessageKeys> message_keys;
   std::unique_ptr<PreparedMessages> prepared;  // null: none was since it was restored
   // x-expires: since when nobody has used it, give or take some seconds. None: it has a consumer.
   Stamp unused_since;
@@ -104,6 +106,11 @@ struct QueueRecord {
     if (!key && !aside_keys->empty())
       if (const auto aside = aside_keys.edit().extract(message.id)) key = aside.mapped();
     messages.append(number, message, key);
+  }
+
+  // Call it for each message that leaves: with its ordinal, or with its id if it is delayed.
+  void end_key(auto message) {
+    if (!message_keys->empty()) message_keys.edit().erase(message);
   }
 
   // It has taken that publish before, and will know so when that is applied, behind so many more

@@ -39,6 +39,8 @@ bool is_known_duplicate(const QueueRecord* record, const Enqueue& command) {
   if (command.sequence && record->publishers &&
       record->publishers->knows(command.sequence, command.stamp))
     return true;
+  // The key may end before the commit, but the message is a duplicate now.
+  if (command.duplicate && record->message_keys->contains(command.duplicate)) return true;
   const DuplicateWindow::Bounds& bounds = record->settings->duplicates;
   return bounds.keys > 0 && command.duplicate &&
          record->duplicates->surely_knows(command.duplicate, command.stamp, bounds, 0);

@@ -7,6 +7,7 @@
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/backup_parameters.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/policy/cache_size.h"
 #include "broker/catalog/policy/queue_settings.h"
 
 namespace warren::queue_group {
@@ -103,6 +104,8 @@ const queue::Settings* Reconciler::touch(QueueId queue, QueueEntry& entry) {
   // A node of an earlier release accepts the argument, but no replica of that release could apply
   // it.
   if (!catalog_->allows(catalog::order_keys_level)) settings.order_key.clear();
+  if (catalog::keys_end_with_messages(*info, catalog_->level()))
+    settings.duplicates = {.keys_end_with_messages = true};
   ByteWriter writer;
   settings.encode(writer);
   entry.creates.push_back({queue, writer.take()});

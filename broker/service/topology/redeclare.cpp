@@ -35,7 +35,7 @@ void redeclare(Definitions& definitions, catalog::DeclareQueue queue, Error refu
                 refusal = std::move(refusal)](const catalog::Snapshot& catalog) -> Result<QueueId> {
     const catalog::QueueInfo* current = catalog.queue(queue.vhost, queue.name);
     if (current == nullptr) return std::unexpected(refusal);
-    if (auto same = catalog::check_equivalent(*current, queue); !same)
+    if (auto same = catalog::check_equivalent(*current, queue, catalog.level()); !same)
       return std::unexpected(same.error());
     if (auto same = catalog::check_same_order_key(*current, queue, catalog.level()); !same)
       return std::unexpected(same.error());

@@ -114,3 +114,18 @@ def test_keys_outlive_their_leader(cluster, connect):
     finally:
         cluster.resume(2)
         cluster.wait_for_leaders(2)
+
+
+@every_kind
+@pytest.mark.parametrize("auto_ack", [False, True])
+def test_by_default_a_key_ends_with_its_message(channel, kind, auto_ack):
+    queue = make_queue(channel, kind)
+    for job in range(5):
+        publish(channel, queue, "customer-7", str(job))
+        publish(channel, queue, "customer-7", "merged")
+        method, _, body = channel.basic_get(queue, auto_ack=auto_ack)
+        assert body == str(job).encode()
+        if not auto_ack:
+            publish(channel, queue, "customer-7", "unacknowledged")
+            channel.basic_ack(method.delivery_tag)
+    assert ready(channel, queue) == 0

@@ -19,6 +19,8 @@
 #include "broker/base/mqtt_slice.h"
 #include "broker/catalog/failed_groups.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/levels.h"
+#include "broker/catalog/policy/cache_size.h"
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/catalog/topics/transaction_level.h"
 #include "broker/json/fields.h"
@@ -79,6 +81,7 @@ struct RestoreWork {
   std::set<const catalog::QueueInfo*> batch_targets;  // valid only in restore_work_of()
   std::string refusal;                                // why its records cannot be stored
   bool has_transactions = false;
+  catalog::Level level;
 };
 
 // No channel has a key this high, so the upload outlives the request that began it.
@@ -235,8 +238,8 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
   publish.persistent = properties->persistent();
   publish.priority = properties->priority;
   publish.ttl_ms = service::ttl_of(*properties).value_or(std::nullopt);
-  // The key of any other message has been counted, and is restored with the queue's state.
-  if (record.kind == RecordKind::prepared)
+  // A window has counted the key of any other message, and is restored with the queue's state.
+  if (record.kind == RecordKind::prepared || catalog::keys_end_with_messages(target, work.level))
     publish.duplicate = service::duplicate_key_of(*properties);
   name_parts(publish, item);
   set_saved_state(publish, record, work.now);
@@ -285,6 +288,7 @@ std::optional<RestoreWork> restore_work_of(const catalog::Snapshot& catalog, con
                                            std::uint64_t id) {
   if (body.size() > max_restore_request) return std::nullopt;
   RestoreWork work;
+  work.level = catalog.level();
   ByteReader in(body.view());
   const catalog::QueueInfo* previous = nullptr;
   for (std::size_t count = 0; !in.at_end(); ++count) {

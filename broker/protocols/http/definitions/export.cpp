@@ -19,11 +19,13 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/commands/metadata_commands.h"
+#include "broker/catalog/level_6.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/catalog/system_exchanges.h"
 #include "broker/config/settings.h"
 #include "broker/federation/upstream.h"
 #include "broker/json/amqp_table.h"
+#include "broker/json/deduplication_mark.h"
 #include "broker/json/fields.h"
 #include "broker/json/legacy_names.h"
 #include "broker/protocols/http/admin/policies.h"
@@ -290,6 +292,7 @@ class Export {
     // The queue predates its vhost's default type, which an import would otherwise apply.
     if (type != queue_type_in(*catalog_.vhost(queue.vhost)))
       row.at("arguments").get_object().emplace("x-queue-type", type);
+    if (catalog_.allows(catalog::level_6)) json_util::mark_deduplication(row, true);
     if (with_ids_ && queue.pause) row[saved_pause_member] = saved_pause_json(*queue.pause);
     return in_vhost(queue.vhost, with_id(&queue, std::move(row)));
   }

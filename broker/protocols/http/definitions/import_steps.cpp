@@ -14,9 +14,11 @@
 
 #include "broker/auth/password.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/level_6.h"
 #include "broker/catalog/policy/federation_settings.h"
 #include "broker/catalog/super_streams/super_streams.h"
 #include "broker/federation/links.h"
+#include "broker/json/deduplication_mark.h"
 #include "broker/json/fields.h"
 #include "broker/json/legacy_names.h"
 #include "broker/protocols/http/admin/global_parameters.h"
@@ -179,6 +181,8 @@ class Entry {
     if (argument("x-queue-type") == "stream" && !catalog_.queue(out_.vhost, text("name")))
       make_declarable("queues");
     const catalog::QueueInfo* existing = catalog_.queue(out_.vhost, text("name"));
+    if (catalog_.allows(catalog::level_6))
+      json_util::keep_cache_size(members_, json_util::text_at(file_, "product_name") == "Warren");
     if (existing == nullptr) declare(put_imported_queue);
     if (existing != nullptr && existing->pause) return;
     // The queue exists already if a restore was interrupted between these two steps.

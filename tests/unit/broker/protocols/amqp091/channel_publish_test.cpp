@@ -160,19 +160,23 @@ TEST_F(Publish, AKeyOfDuplicatesIsItsHeadersWhateverItsType) {
        {amqp::Field{"x-deduplication-header", "order 7"},
         amqp::Field{"x-message-deduplication", "order 7"},
         amqp::Field{"x-deduplication-header", "order 8"},
-        amqp::Field{"x-deduplication-header", std::int32_t{8}}, amqp::Field{"other", "order 7"}}) {
+        amqp::Field{"x-deduplication-header", std::int32_t{8}}, amqp::Field{"other", "order 7"},
+        amqp::Field{"x-deduplication-header", amqp::Void()},
+        amqp::Field{"x-message-deduplication", true}}) {
     amqp::BasicProperties properties;
     properties.headers = amqp::FieldTable{header};
     client.publish(1, "", "q", "x", false, properties);
   }
   client.sync(1);
   door_.run([&] {
-    ASSERT_EQ(door_.publishes.size(), 5u);
+    ASSERT_EQ(door_.publishes.size(), 7u);
     EXPECT_TRUE(door_.publishes[0].duplicate);
     EXPECT_EQ(door_.publishes[1].duplicate, door_.publishes[0].duplicate);
     EXPECT_NE(door_.publishes[2].duplicate, door_.publishes[0].duplicate);
     EXPECT_NE(door_.publishes[3].duplicate, door_.publishes[2].duplicate);
     EXPECT_FALSE(door_.publishes[4].duplicate);
+    EXPECT_FALSE(door_.publishes[5].duplicate);
+    EXPECT_FALSE(door_.publishes[6].duplicate);
   });
 }
 

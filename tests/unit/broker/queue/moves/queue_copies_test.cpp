@@ -143,5 +143,25 @@ TEST_F(QueueCopiesTest, AQueueThatHasLeftCanReturnButNotUnderAnOldCatalog) {
   EXPECT_FALSE(source_.queues().was_removed(moving));
 }
 
+TEST_F(QueueCopiesTest, KeysThatEndWithTheirMessagesMoveWithThem) {
+  settings_.duplicates = {.keys_end_with_messages = true};
+  source_ = Machine();
+  source_.create(moving, settings_, effects_);
+  publish(source_, {EntryIndex(3), Slot(0)}, 1);
+  publish(source_, {EntryIndex(3), Slot(5)}, 2, 2'000);
+  copy(Ordinal(0), 1);
+  copy_delayed();
+  ASSERT_EQ(complete(), OutcomeCode::ok);
+  target_.create(moving, settings_, effects_);
+  target_.release_due(Stamp(8'000), effects_);
+  const QueueRecord& record = *target_.find(moving);
+  for (const std::uint64_t key : {1, 2}) {
+    EXPECT_TRUE(record.message_keys->contains({key, key}));
+    const std::array oldest{record.messages.find(Ordinal(key - 1))->id};
+    target_.settle(moving, SettleKind::ack, oldest, effects_);
+    EXPECT_FALSE(record.message_keys->contains({key, key}));
+  }
+}
+
 }  // namespace
 }  // namespace warren::queue
