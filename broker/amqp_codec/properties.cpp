@@ -82,16 +82,20 @@ void scan_headers(WireReader& reader, PropertyScan& scan) {
   std::string_view fields = reader.long_string();
   TableWalk walk(fields);
   TableWalk::RawField field;
+  bool has_publisher_id = false;
+  bool has_sequence = false;
   while (walk.next(field)) {
     scan.has_cc |= field.name == "CC";
     scan.has_bcc |= field.name == "BCC";
     scan.has_delay |= field.name == "x-delay" || field.name == "x-delay-level";
     scan.has_duplicate_key |=
         field.name == "x-deduplication-header" || field.name == "x-message-deduplication";
-    scan.has_publisher |= field.name == "x-publisher-id" || field.name == "x-publisher-sequence";
+    has_publisher_id |= field.name == "x-publisher-id";
+    has_sequence |= field.name == "x-publisher-sequence";
     scan.has_preparation |= field.name == "x-prepare-id" || field.name == "x-commit-id" ||
                             field.name == "x-rollback-id";
   }
+  scan.has_publisher = has_publisher_id && has_sequence;
   if (walk.fault() != Fault::none) reader.fail(walk.fault());
   scan.headers = fields;
 }

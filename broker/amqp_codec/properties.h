@@ -56,7 +56,7 @@ struct PropertyScan {
   bool has_bcc = false;
   bool has_delay = false;            // x-delay or x-delay-level
   bool has_duplicate_key = false;    // x-deduplication-header or x-message-deduplication
-  bool has_publisher = false;        // x-publisher-id or x-publisher-sequence
+  bool has_publisher = false;        // both x-publisher-id and x-publisher-sequence
   bool has_preparation = false;      // x-prepare-id, x-commit-id or x-rollback-id
   std::size_t extra_flag_bytes = 0;  // empty continuation words after the first flags
 

@@ -15,14 +15,23 @@ struct Preparation {
   std::uint32_t timeout_ms = 0;  // undecided for so long, it is asked for
   PrepareStep step = PrepareStep::none;
   bool asks = false;  // there is a queue to ask
+  // The next two need feature level 6.
+  bool is_kept = false;      // a prepared message is never given up, and a rollback is remembered
+  bool may_be_data = false;  // a decision with a body: a queue that does not know the id stores it
 
   explicit operator bool() const { return step != PrepareStep::none; }
   bool decides() const { return step > PrepareStep::prepare; }
+  // True unless a queue may treat the publish as an ordinary message.
+  bool is_certain() const { return step != PrepareStep::none && !may_be_data; }
+  bool only_decides() const { return decides() && !may_be_data; }
+  // Such a publish is refused unless a queue knows its id.
+  bool only_commits() const { return step == PrepareStep::commit && !may_be_data; }
   bool operator==(const Preparation&) const = default;
 };
 
 // A question is of use until the next one comes.
 inline constexpr std::uint64_t question_interval_ms = 30'000;
-inline constexpr std::uint8_t most_questions = 15;
+inline constexpr std::uint8_t most_questions = 15;  // unless the message is kept
+inline constexpr std::uint8_t endless_questions = 255;
 
 }  // namespace warren::queue

@@ -1,7 +1,9 @@
 #include "broker/queue/commands/intake.h"
 
 #include <algorithm>
+#include <boost/container/small_vector.hpp>
 #include <memory>
+#include <span>
 #include <utility>
 
 #include "broker/queue/filling.h"
@@ -45,14 +47,22 @@ OrderKey order_key_in(const QueueRecord& record, const Enqueue& command) {
   return command.headers->order_key(record.settings->order_key);
 }
 
+// A dead letter has no key in its command, so it is never a duplicate, but its header counts.
+DuplicateKey message_key_of(const Enqueue& command) {
+  if (command.duplicate || command.headers == nullptr) return command.duplicate;
+  const DuplicateKey key = command.headers->key_of("x-deduplication-header");
+  return key ? key : command.headers->key_of("x-message-deduplication");
+}
+
 // Call it just before the message is delayed or appended.
 void note_key(QueueRecord& record, const Enqueue& command) {
-  if (!command.duplicate || !record.settings->duplicates.keys_end_with_messages) return;
+  if (!record.settings->duplicates.keys_end_with_messages) return;
+  const DuplicateKey key = message_key_of(command);
+  if (!key) return;
   if (command.delay_ms > 0)
-    record.message_keys.edit().add(command.message, command.duplicate);
+    record.message_keys.edit().add(command.message, key);
   else
-    record.message_keys.edit().add(record.messages.next(record.level(command.priority)),
-                                   command.duplicate);
+    record.message_keys.edit().add(record.messages.next(record.level(command.priority)), key);
 }
 
 }  // namespace
@@ -157,6 +167,7 @@ Outcome Intake::enqueue_large(const Enqueue& command, Effects& effects) {
 }
 
 Intake::Enqueued Intake::enqueue_all(const Enqueue& command, std::uint64_t size, Effects& effects) {
+  if (command.preparation.may_be_data) return decide_or_enqueue(command, size, effects);
   if (command.preparation.decides()) return decide_prepared(command, effects);
   Enqueued enqueued;
   std::uint64_t counted = 0;
@@ -215,7 +226,7 @@ bool Intake::is_duplicate(QueueRecord& record, const Enqueue& command) {
   if (command.preparation)  // its deduplication key counts only once it is committed
     return record.prepared && record.prepared->waits(command.preparation.id);
   const DuplicateWindow::Bounds& bounds = record.settings->duplicates;
-  // Dead letters are not deduplicated, so a backup can have several messages with one key.
+  // Dead letters are never duplicates, so a backup can have several messages with one key.
   if (bounds.keys_end_with_messages && command.duplicate)
     return command.restored == nullptr && record.message_keys->contains(command.duplicate);
   if (bounds.keys == 0 || !command.duplicate) return false;
@@ -320,10 +331,40 @@ Intake::Enqueued Intake::decide_prepared(const Enqueue& command, Effects& effect
       commit_prepared(*record, *message, command.stamp, effects);
       ++enqueued.queues;
     } else {
+      if (command.preparation.is_kept) record->prepared->note_rolled_back(id, command.stamp);
       schedule_.discard(*record, message->id, Removal::rolled_back, effects);
     }
   }
   return enqueued;
+}
+
+// The header may be the application's own, so only a queue that knows the id takes it as a
+// decision.
+Intake::Enqueued Intake::decide_or_enqueue(const Enqueue& command, std::uint64_t size,
+                                           Effects& effects) {
+  boost::container::small_vector<QueueId, 4> deciding;
+  boost::container::small_vector<QueueId, 4> storing;
+  for (const QueueId id : command.queues) {
+    QueueRecord* record = queues_.find(id);
+    const bool has_prepared = record != nullptr && record->prepared;
+    if (has_prepared) queues_.mark_changed(id);  // the lookup forgets old decisions
+    const bool knows =
+        has_prepared && record->prepared->knows(command.preparation.id, command.stamp);
+    (knows ? deciding : storing).push_back(id);
+  }
+  Enqueue decision = command;
+  decision.queues = std::span(deciding.data(), deciding.size());
+  const Enqueued decided = decide_prepared(decision, effects);
+  if (storing.empty()) return decided;
+
+  Enqueue data = command;
+  data.queues = std::span(storing.data(), storing.size());
+  data.preparation = {};
+  Enqueued stored = enqueue_all(data, size, effects);
+  stored.queues += decided.queues;
+  stored.refused |= decided.refused;
+  if (decided.refused) stored.refusers = 0;
+  return stored;
 }
 
 // Enqueues the message as if it were published now. It keeps the reference that it has.

@@ -52,6 +52,7 @@ class Intake {
   void accept(QueueRecord& record, const Enqueue& command, std::uint32_t size, Effects& effects);
   void accept_restored(QueueRecord&, const Enqueue& command, const Message& message, Effects&);
   Enqueued decide_prepared(const Enqueue& command, Effects& effects);
+  Enqueued decide_or_enqueue(const Enqueue& command, std::uint64_t size, Effects& effects);
   void commit_prepared(QueueRecord&, const PreparedMessage&, Stamp now, Effects&);
 
   QueueTable& queues_;

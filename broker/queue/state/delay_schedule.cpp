@@ -28,11 +28,13 @@ void DelaySchedule::prepare(QueueRecord& record, const Enqueue& command, std::ui
   // A publisher that cannot be queried gets as much time as all queries would have taken.
   const std::uint64_t wait_ms =
       preparation.timeout_ms + (preparation.asks ? 0 : question_interval_ms * most_questions);
+  const Stamp due =
+      preparation.is_kept && !preparation.asks ? Stamp() : command.stamp.next(wait_ms);
+  const std::uint8_t questions = preparation.is_kept ? endless_questions : most_questions;
   const auto before = record.next_due();
-  record.prepared->add(preparation.id,
-                       {command.message, size, command.properties, command.priority, command.ttl_ms,
-                        command.delay_ms, command.duplicate, command.stamp.next(wait_ms),
-                        preparation.asks ? most_questions : std::uint8_t{0}});
+  record.prepared->add(preparation.id, {command.message, size, command.properties, command.priority,
+                                        command.ttl_ms, command.delay_ms, command.duplicate, due,
+                                        preparation.asks ? questions : std::uint8_t{0}});
   due_.move(record.id, before, record.next_due());
 }
 

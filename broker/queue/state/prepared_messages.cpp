@@ -40,7 +40,12 @@ bool decode_message(ByteReader& in, PreparedMessage& message) {
   message.due = Stamp(in.varint());
   message.questions = in.u8();
   message.question = DeadLetterNumber(in.varint());
-  return in.ok() && message.id.entry && priority <= 256 && message.questions <= most_questions;
+  return in.ok() && message.id.entry && priority <= 256 &&
+         (message.questions <= most_questions || message.questions == endless_questions);
+}
+
+DuplicateKey rollback_key(const DuplicateKey& id) {
+  return {~id.high, ~id.low};
 }
 
 }  // namespace
@@ -48,7 +53,7 @@ bool decode_message(ByteReader& in, PreparedMessage& message) {
 void PreparedMessages::add(const DuplicateKey& id, const PreparedMessage& message) {
   CHECK(messages_.try_emplace(id, message).second, "message {}.{} is prepared twice",
         message.id.entry, message.id.slot);
-  due_.emplace(message.due, id);
+  if (message.due) due_.emplace(message.due, id);
   octets_ += message.size;
   property_bytes_ += message.properties;
   committed_.forget(id);
@@ -74,7 +79,7 @@ std::optional<PreparedMessage> PreparedMessages::take_due(Stamp now, DeadLetterN
   PreparedMessage& message = messages_.at(id);
   if (message.questions == 0) return take(id);
   const PreparedMessage before = message;
-  --message.questions;
+  if (message.questions != endless_questions) --message.questions;
   message.question = question;
   postpone(now);
   return before;
@@ -96,6 +101,14 @@ void PreparedMessages::clear() {
 
 void PreparedMessages::note_committed(const DuplicateKey& id, Stamp now) {
   if (!was_committed(id, now)) committed_.add(id, now, committed_bounds);
+}
+
+void PreparedMessages::note_rolled_back(const DuplicateKey& id, Stamp now) {
+  note_committed(rollback_key(id), now);
+}
+
+bool PreparedMessages::knows(const DuplicateKey& id, Stamp now) {
+  return waits(id) || was_committed(id, now) || was_committed(rollback_key(id), now);
 }
 
 void PreparedMessages::merge_committed(DuplicateWindow saved, const TimeShift& shift) {

@@ -27,8 +27,8 @@ struct PreparedMessage {
   std::optional<std::uint64_t> ttl_ms;
   std::uint64_t delay_ms = 0;
   DuplicateKey duplicate;
-  Stamp due;                   // it is asked for then, or given up
-  std::uint8_t questions = 0;  // that are left
+  Stamp due;                   // it is asked for then, or given up; none: neither
+  std::uint8_t questions = 0;  // that are left, or endless_questions
   DeadLetterNumber question;   // the last one
   bool operator==(const PreparedMessage&) const = default;
 };
@@ -69,6 +69,10 @@ class PreparedMessages {
   bool was_committed(const DuplicateKey& id, Stamp now) {
     return committed_.knows(id, now, committed_bounds);
   }
+  // Rollbacks are stored among the commits, under the complement of their id.
+  void note_rolled_back(const DuplicateKey& id, Stamp now);
+  // True if the message waits, or was decided lately.
+  bool knows(const DuplicateKey& id, Stamp now);
   const DuplicateWindow& committed() const { return committed_; }
   // Adds the ids of a backup, except those of messages that are prepared.
   void merge_committed(DuplicateWindow saved, const TimeShift& shift);

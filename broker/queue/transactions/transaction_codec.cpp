@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "broker/queue/preparation.h"
 #include "broker/queue/state/duplicate_key_codec.h"
 
 namespace warren::queue {
@@ -18,7 +19,8 @@ constexpr unsigned all_step_flags =
 
 // A publish has one byte of flags for these optional fields, which follow it.
 constexpr std::uint8_t staged_duplicate = 1, staged_index_key = 2, staged_full = 4;
-constexpr std::uint8_t staged_order_keys = 8;  // feature level 4
+constexpr std::uint8_t staged_order_keys = 8;                     // feature level 4
+constexpr std::uint8_t staged_commit = 16, staged_rollback = 32;  // level 6: they may be data
 
 void encode_staged_id(ByteWriter& out, MessageId message) {
   out.varint(message.entry.value);
@@ -55,6 +57,11 @@ void decode_staged_order_keys(ByteReader& in, StagedPublish& publish) {
   }
 }
 
+std::uint8_t staged_decision_flag(const Preparation& preparation) {
+  if (!preparation.may_be_data) return 0;
+  return preparation.step == PrepareStep::commit ? staged_commit : staged_rollback;
+}
+
 void encode_staged_publish(ByteWriter& out, const StagedPublish& publish) {
   encode_staged_id(out, publish.message);
   out.varint(publish.size);
@@ -68,7 +75,9 @@ void encode_staged_publish(ByteWriter& out, const StagedPublish& publish) {
   out.u8(static_cast<std::uint8_t>((publish.duplicate ? staged_duplicate : 0) |
                                    (publish.index_key.empty() ? 0 : staged_index_key) |
                                    (publish.full.empty() ? 0 : staged_full) |
-                                   (publish.order_keys.empty() ? 0 : staged_order_keys)));
+                                   (publish.order_keys.empty() ? 0 : staged_order_keys) |
+                                   staged_decision_flag(publish.preparation)));
+  if (publish.preparation.may_be_data) encode_key(out, publish.preparation.id);
   if (publish.duplicate) encode_key(out, publish.duplicate);
   if (!publish.index_key.empty()) out.string(publish.index_key);
   if (!publish.full.empty()) encode_staged_queues(out, publish.full);
@@ -92,6 +101,12 @@ bool decode_staged_publish(ByteReader& in, StagedPublish& publish) {
   publish.delay_ms = in.varint();
   publish.upload_bytes = in.varint();
   const std::uint8_t flags = in.u8();
+  if ((flags & (staged_commit | staged_rollback)) != 0)
+    publish.preparation = {
+        .id = decode_key(in),
+        .step = (flags & staged_commit) != 0 ? PrepareStep::commit : PrepareStep::roll_back,
+        .is_kept = true,
+        .may_be_data = true};
   if ((flags & staged_duplicate) != 0) publish.duplicate = decode_key(in);
   if ((flags & staged_index_key) != 0) publish.index_key = in.string();
   if ((flags & staged_full) != 0) decode_staged_queues(in, publish.full);

@@ -23,13 +23,13 @@ void clear_level_4_fields(TransactionWork& work) {
   work.has_refused_publish = false;
   for (StagedPublish& publish : work.publishes) {
     publish.full.clear();
-    publish.preparation = {};
+    if (!publish.preparation.may_be_data) publish.preparation = {};
     publish.restored = {};
   }
 }
 
 bool needs_primary(const StagedPublish& publish) {
-  return publish.preparation || publish.restored;
+  return publish.preparation.is_certain() || publish.restored;
 }
 
 }  // namespace

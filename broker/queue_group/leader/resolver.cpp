@@ -52,6 +52,12 @@ bool continues_transaction(const queue::QueueRecord& record, const log::BatchHea
   return open != nullptr && !open->offsets.empty();
 }
 
+// If it is not sure, the machine ignores the verdict for a publish that turns out to be a decision.
+bool is_decision(const queue::Preparation& preparation, const queue::QueueRecord* record) {
+  return !preparation.may_be_data ||
+         (record != nullptr && record->prepared && record->prepared->waits(preparation.id));
+}
+
 }  // namespace
 
 Verdicts Resolver::resolve(SessionId session, const DecodedBatch& batch, QueueEntry& entry) {
@@ -112,7 +118,8 @@ bool Resolver::is_full(QueueId queue, const queue::Publish& publish, QueueEntry&
   const queue::Settings* settings = reconciler_.touch(queue, entry);
   // A node that has missed a queue's move gets a nack, and not the confirm of a deleted queue.
   if (settings == nullptr) return reconciler_.is_elsewhere(queue);
-  if (publish.preparation.decides()) return false;
+  if (publish.preparation.decides() && is_decision(publish.preparation, machine_.find(queue)))
+    return false;
   if (settings->stream && settings->stream->cleans_keys) {
     if (!is_compacted_topic_full(queue, publish)) return false;
     const queue::QueueRecord* record = machine_.find(queue);

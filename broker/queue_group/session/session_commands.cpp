@@ -119,7 +119,7 @@ UndecidedCommand SessionCommands::waiting_for(const queue::ClientCommand& comman
   if (const auto* p = std::get_if<queue::Publish>(&command)) {
     bytes +=
         p->content.size() + bytes_per_target * (std::max<std::size_t>(p->queues.size(), 1) - 1);
-    waiting.is_commit = p->preparation.step == queue::PrepareStep::commit;
+    waiting.is_commit = p->preparation.only_commits();
     // No client waits for a dead letter's confirm, and it is resent unless its outcome is known.
     waiting.is_content = !p->content.dead_letter;
     if (waiting.is_content) waiting.deadline = now + config_.publish_timeout;

@@ -31,7 +31,8 @@ TransactionFootprint footprint_of(const Transaction& transaction) {
     ++footprint.publishes;
     for (const Target& target : one.to.groups) {
       footprint.groups.insert(target.group);
-      if (one.command.preparation || one.command.restored) footprint.primaries.insert(target.group);
+      if (one.command.preparation.is_certain() || one.command.restored)
+        footprint.primaries.insert(target.group);
     }
   }
   for (const Transaction::Settled& one : transaction.settled) {

@@ -11,6 +11,7 @@
 #include "broker/base/ids.h"
 #include "broker/peers/direct_reply.h"
 #include "broker/queue/client_command.h"
+#include "broker/queue/preparation.h"
 #include "broker/service/publish/delay.h"
 
 namespace warren::service {
@@ -37,6 +38,7 @@ struct Destinations {
   queue::FencingToken fencing_token{};
   // Of a large message that the storage limit refuses. It has no destinations.
   bool is_over_limit = false;
+  queue::Preparation preparation{};
 
   void add(GroupId group, QueueId queue) {
     auto target = std::ranges::find(groups, group, &Target::group);

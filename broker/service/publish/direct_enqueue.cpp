@@ -51,7 +51,6 @@ std::optional<std::string> DirectEnqueue::kept_properties(const Message& message
 // Headers that steer a publish had their effect where the message came from.
 void DirectEnqueue::apply_to(queue::Publish& command) const {
   if (ttl_ms) command.ttl_ms = ttl_ms;
-  command.preparation = {};
   command.sequence = {};
   command.content.has_bcc = redelivered;
   command.content.dead_letter = has_died;

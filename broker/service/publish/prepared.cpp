@@ -4,8 +4,11 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
+#include "broker/catalog/level_6.h"
+#include "broker/catalog/levels.h"
 #include "broker/peers/direct_reply.h"
 #include "broker/queue_group/header_keys.h"
 
@@ -31,15 +34,12 @@ std::unexpected<Error> bad_header(std::string_view name, std::string_view wanted
                           amqp::describe(&given)));
 }
 
-}  // namespace
-
-Result<queue::Preparation> preparation_of(const amqp::PropertyScan& properties) {
+Result<queue::Preparation> step_in(const amqp::FieldTable& table, bool has_body) {
+  const bool ignores_decisions = has_body && table.contains("x-prepare-id");
   queue::Preparation preparation;
-  if (!properties.has_preparation) return preparation;
-  const amqp::FieldTable table = amqp::headers_of(properties);
   for (const auto& [name, step] : steps) {
     const amqp::FieldValue* value = table.find(name);
-    if (value == nullptr) continue;
+    if (value == nullptr || (ignores_decisions && step != PrepareStep::prepare)) continue;
     if (preparation)
       return fail(ReplyCode::precondition_failed,
                   "a message may have only one of the headers 'x-prepare-id', 'x-commit-id' and "
@@ -50,21 +50,41 @@ Result<queue::Preparation> preparation_of(const amqp::PropertyScan& properties) 
     preparation.id = queue_group::key_of_text(*id);
     preparation.step = step;
   }
-  if (preparation.step != PrepareStep::prepare) return preparation;
-  preparation.asks = properties.reply_to && !peers::address_of(*properties.reply_to);
-  preparation.timeout_ms = default_timeout_ms;
+  return preparation;
+}
+
+}  // namespace
+
+Result<queue::Preparation> preparation_of(const amqp::PropertyScan& properties, bool has_body,
+                                          catalog::Level level) {
+  if (!properties.has_preparation) return queue::Preparation();
+  const amqp::FieldTable table = amqp::headers_of(properties);
+  Result<queue::Preparation> preparation = step_in(table, has_body);
+  if (!preparation && has_body && !table.contains("x-prepare-id")) return queue::Preparation();
+  if (!preparation) return preparation;
+  if (preparation->decides()) {
+    preparation->is_kept = level >= catalog::level_6;
+    preparation->may_be_data = preparation->is_kept && has_body;
+    return preparation;
+  }
+  preparation->is_kept = stays_until_decided(properties, level);
+  preparation->asks = properties.reply_to && !peers::address_of(*properties.reply_to);
+  preparation->timeout_ms = default_timeout_ms;
   if (const amqp::FieldValue* value = table.find("x-prepare-timeout")) {
     const std::int64_t timeout = value->as_integer().value_or(0);
     if (timeout < 1 || timeout > longest_timeout_ms)
       return bad_header("x-prepare-timeout", "a number of milliseconds up to a day", *value);
-    preparation.timeout_ms = static_cast<std::uint32_t>(timeout);
+    preparation->timeout_ms = static_cast<std::uint32_t>(timeout);
   }
   return preparation;
 }
 
-bool commits(const amqp::PropertyScan& properties) {
-  const auto preparation = preparation_of(properties);
-  return preparation && preparation->step == PrepareStep::commit;
+// STOMP and MQTT have only strings.
+bool stays_until_decided(const amqp::PropertyScan& properties, catalog::Level level) {
+  constexpr std::string_view discard = "x-prepare-discard";
+  const amqp::FieldTable table = amqp::headers_of(properties);
+  return level >= catalog::level_6 && table.as_bool(discard) != true &&
+         table.as_string(discard) != "true";
 }
 
 void keep_prepared(const amqp::PropertyScan& properties, std::vector<amqp::HeaderEdit>& edits) {

@@ -7,7 +7,6 @@
 #include <utility>
 #include "broker/base/mqtt_slice.h"
 #include "broker/service/publish/extension_headers.h"
-#include "broker/service/publish/prepared.h"
 #include "broker/service/publish/publisher_sequence.h"
 #include "broker/service/publish/sequence_guard.h"
 #include "broker/service/retained/store_access.h"
@@ -262,8 +261,8 @@ void Publisher::abort_upload() {
         target.group, queue::DropUpload{sequencer_.origin(Purpose::none), upload->id_for(target)});
 }
 
-Result<void> Publisher::route(const Message& message) {
-  if (auto routed = router_.route(message); !routed) return routed;
+Result<void> Publisher::route(const Message& message, bool has_body) {
+  if (auto routed = router_.route(message, has_body); !routed) return routed;
   client_.work_budget().count_targets(std::max<std::size_t>(router_.queues().size(), 1));
   if (const Trace trace(client_, sequencer_); trace.is_on())
     trace.published(message, router_.queues());
@@ -272,7 +271,7 @@ Result<void> Publisher::route(const Message& message) {
 
 Result<void> Publisher::route_whole(const Message& message, PublishTag tag,
                                     const Enlistment& enlistment) {
-  if (auto routed = route(message); !routed) return routed;
+  if (auto routed = route(message, !message.body.empty()); !routed) return routed;
   if (is_retained(message.native))
     return send(message, tag, destinations_of(message, enlistment), nullptr, enlistment);
   return send(message, tag, sender_.select(tag, router_.destinations()), nullptr, enlistment);
@@ -282,9 +281,9 @@ Result<void> Publisher::route_whole(const Message& message, PublishTag tag,
 Result<Upload> Publisher::route_upload(Message head, PublishTag tag, std::span<const Bytes> pieces,
                                        const Enlistment& enlistment) {
   head.body = {};
-  if (auto routed = route(head); !routed) return std::unexpected(routed.error());
+  if (auto routed = route(head, true); !routed) return std::unexpected(routed.error());
   Destinations to = sender_.select(tag, destinations_of(head, enlistment));
-  if (exceeds_storage_limit(head, to)) to = {.found = true, .is_over_limit = true};
+  if (exceeds_storage_limit(to)) to = {.found = true, .is_over_limit = true};
   Upload upload{queue::upload_of(sequencer_.key(), sequencer_.next_upload()), to, tag,
                 head.mandatory && !to.found};
   for (const Target& target : to.groups)
@@ -313,15 +312,14 @@ Result<void> Publisher::send(const Message& message, PublishTag tag, const Desti
     return {};
   }
   if (upload != nullptr ? to.is_over_limit
-                        : exceeds_storage_limit(message, to) && !only_clears_retained(message))
+                        : exceeds_storage_limit(to) && !only_clears_retained(message))
     return refuse_over_limit(message, tag, enlistment);
   if (message.properties.has_publisher)
     if (auto admitted = sender_.sequence_guard().admit(numbered(message), enlistment ? 0 : tag);
         !admitted)
       return admitted;
-  if (message.properties.has_preparation && (upload != nullptr || !message.body.empty()) &&
-      preparation_of(message.properties).value_or(queue::Preparation()).step ==
-          queue::PrepareStep::roll_back)
+  if (to.preparation.step == queue::PrepareStep::roll_back && !to.preparation.may_be_data &&
+      (upload != nullptr || !message.body.empty()))
     report_header_refusal(client_, "x-rollback-id makes it a rollback, whose body is ignored");
   if (transactor_.is_selected()) return transactor_.keep(message, to, upload);
   if (enlistment) {
@@ -335,11 +333,10 @@ Result<void> Publisher::send(const Message& message, PublishTag tag, const Desti
 }
 
 // The decision on a prepared message stores nothing.
-bool Publisher::exceeds_storage_limit(const Message& message, const Destinations& to) {
+bool Publisher::exceeds_storage_limit(const Destinations& to) {
   if (!sender_.storage_gate().is_full() || to.groups.empty()) [[likely]]
     return false;
-  return !message.properties.has_preparation ||
-         !preparation_of(message.properties).value_or(queue::Preparation()).decides();
+  return !to.preparation.only_decides();
 }
 
 bool Publisher::only_clears_retained(const Message& message) const {

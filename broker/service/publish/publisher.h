@@ -124,7 +124,7 @@ class Publisher {
   // The router's last destinations, and the retained store if the message belongs there.
   Destinations destinations_of(const Message& message, const Enlistment& enlistment) const;
   Result<void> route_unrouted();
-  Result<void> route(const Message& message);
+  Result<void> route(const Message& message, bool has_body);
   Result<void> route_whole(const Message& message, PublishTag tag, const Enlistment& enlistment);
   Result<Upload> route_upload(Message head, PublishTag tag, std::span<const Bytes> pieces,
                               const Enlistment& enlistment);
@@ -133,7 +133,7 @@ class Publisher {
                             const Enlistment& enlistment);
   Result<void> send(const Message& message, PublishTag tag, const Destinations& to,
                     const Upload* upload, const Enlistment& enlistment);
-  bool exceeds_storage_limit(const Message& message, const Destinations& to);
+  bool exceeds_storage_limit(const Destinations& to);
   bool only_clears_retained(const Message& message) const;
   Result<void> refuse_over_limit(const Message& message, PublishTag tag,
                                  const Enlistment& enlistment);

@@ -41,9 +41,7 @@ std::string_view text_of(const amqp::TableWalk::RawField& field) {
 Result<queue::PublisherSequence> sequence_of(const amqp::PropertyScan& properties) {
   if (!properties.has_publisher) return queue::PublisherSequence();
   const auto [publisher, sequence] = find(*properties.headers, publisher_header, sequence_header);
-  if (!publisher || !sequence)
-    return fail(ReplyCode::precondition_failed,
-                "invalid message: x-publisher-id and x-publisher-sequence must be set together");
+  if (!publisher || !sequence) return queue::PublisherSequence();
   queue::PublisherSequence found{text_of(*publisher), 0};
   if (!found.is_valid())
     return fail(ReplyCode::precondition_failed,

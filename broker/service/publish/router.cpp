@@ -20,7 +20,7 @@ std::unexpected<Error> refuse_for_header(const Client& client, const Error& erro
 
 }  // namespace
 
-Result<void> Router::route(const Message& message) {
+Result<void> Router::route(const Message& message, bool has_body) {
   Login& login = client_.login();
   const catalog::Snapshot& catalog = client_.context().catalog();
   if (const auto placement = DirectEnqueue::of(message.properties)) {
@@ -36,6 +36,10 @@ Result<void> Router::route(const Message& message) {
     return allowed;
   const Result<std::vector<std::string>> keys = extra_routing_keys(message.properties);
   const auto cc_keys = keys ? std::span(*keys) : std::span<const std::string>();
+  Result<queue::Preparation> preparation;
+  if (message.properties.has_preparation) [[unlikely]]
+    preparation = preparation_of(message.properties, has_body, catalog.level());
+  to_.preparation = preparation.value_or(queue::Preparation());
   if (auto found = find_queues(catalog, message, cc_keys); !found) return found;
   if (message.properties.reply_to == peers::reply_queue)
     return fail(ReplyCode::precondition_failed, "fast reply consumer does not exist");
@@ -51,6 +55,8 @@ Result<void> Router::route(const Message& message) {
     for (const std::string& key : cc_keys)
       if (auto address = peers::address_of(key)) to_.replies.push_back(*address);
   }
+  if (message.properties.has_preparation) [[unlikely]]
+    if (auto good = check_preparation(preparation); !good) return good;
   if (auto good = check_properties(message.properties); !good) return good;
   const Result<Delay> delay = delay_of(message, catalog, login.vhost());
   if (!delay) return refuse_for_header(client_, delay.error());
@@ -90,13 +96,11 @@ Result<void> Router::find_queues(const catalog::Snapshot& catalog, const Message
   return {};
 }
 
-// A message that names a subscription's queue itself is not filtered. Neither is the decision on a
-// prepared message, which need not repeat that message's properties.
+// A message that names a subscription's queue itself is not filtered. Neither is a decision without
+// a body, which need not repeat the properties of its prepared message.
 bool Router::apply_filters(const catalog::Snapshot& catalog, const Message& message) {
   if (catalog.subscription_filters().empty() || message.exchange.empty()) return false;
-  if (message.properties.has_preparation &&
-      preparation_of(message.properties).value_or(queue::Preparation()).decides())
-    return false;
+  if (to_.preparation.only_decides()) return false;
   const ReactorContext& context = client_.context();
   return catalog::apply_subscription_filters(
       catalog, {message.raw_properties, message.native, context.reactor().wall_ms()}, found_,
@@ -119,18 +123,17 @@ void Router::sort_into_groups(const catalog::Snapshot& catalog) {
   }
 }
 
+Result<void> Router::check_preparation(const Result<queue::Preparation>& preparation) {
+  if (!preparation) return refuse_for_header(client_, preparation.error());
+  if (preparation->is_certain() && !to_.replies.empty())
+    return refuse_for_header(client_,
+                             {ReplyCode::precondition_failed, "a direct reply cannot be prepared"});
+  // The queue's query needs the permission that the publisher would need to send it.
+  if (preparation->asks) return client_.login().may(Access::write, Resource::exchange, "");
+  return {};
+}
+
 Result<void> Router::check_properties(const amqp::PropertyScan& properties) {
-  if (properties.has_preparation) {
-    const Result<queue::Preparation> preparation = preparation_of(properties);
-    if (!preparation) return refuse_for_header(client_, preparation.error());
-    if (!to_.replies.empty())
-      return refuse_for_header(
-          client_, {ReplyCode::precondition_failed, "a direct reply cannot be prepared"});
-    // The queue's query needs the permission that the publisher would need to send it.
-    if (preparation->asks)
-      if (auto allowed = client_.login().may(Access::write, Resource::exchange, ""); !allowed)
-        return allowed;
-  }
   const auth::Identity& user = client_.login().user();
   if (properties.user_id && *properties.user_id != user.name && !user.has_tag("impersonator"))
     return fail(ReplyCode::precondition_failed,

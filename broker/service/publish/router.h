@@ -18,8 +18,9 @@ class Router {
  public:
   Router(Client& client, ChannelStats& stats) : client_(client), stats_(stats) {}
 
-  // REQUIRES: the node has its routing lease. Errors: 403, 404, 406.
-  Result<void> route(const Message& message);
+  // `has_body` is also true if the body is not with the message. REQUIRES: the node has its routing
+  // lease. Errors: 403, 404, 406.
+  Result<void> route(const Message& message, bool has_body);
   // The destinations that the last call of route() found.
   const Destinations& destinations() const { return to_; }
   std::span<const QueueId> queues() const { return queues_; }
@@ -33,6 +34,7 @@ class Router {
   bool apply_filters(const catalog::Snapshot& catalog, const Message& message);
   void sort_into_groups(const catalog::Snapshot& catalog);
   Result<void> check_properties(const amqp::PropertyScan& properties);
+  Result<void> check_preparation(const Result<queue::Preparation>& preparation);
 
   Client& client_;
   ChannelStats& stats_;

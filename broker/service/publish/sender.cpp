@@ -57,15 +57,15 @@ bool lacks_piece(const Upload& upload, GroupId group) {
 
 }  // namespace
 
-queue::Publish command_of(const Message& message, const Delay& delay, const Upload* upload,
+queue::Publish command_of(const Message& message, const Destinations& to, const Upload* upload,
                           ContentBlock& block) {
+  const Delay& delay = to.delay;
   const amqp::PropertyScan& properties = message.properties;
   queue::Publish command;
   // The leader rounds the time of arrival down to a millisecond, and a message is never early.
   command.delay_ms = delay.ms == 0 ? 0 : delay.ms + 1;
   command.duplicate = duplicate_key_of(properties);
-  if (properties.has_preparation)
-    command.preparation = preparation_of(properties).value_or(queue::Preparation());
+  command.preparation = to.preparation;
   const std::optional<DirectEnqueue> placement = DirectEnqueue::of(properties);
   const std::optional<std::string> edited =
       placement ? placement->kept_properties(message)
@@ -120,13 +120,13 @@ void Sender::send(const Message& message, PublishTag tag, const Destinations& to
   if (message.mandatory && !to.found)
     give_back(make_content(message, message.raw_properties), pieces);
   // No queue has the prepared message that it would commit.
-  if (to.empty() && commits(message.properties)) return count(tag, ConfirmTracker::Vote::abstain);
+  if (to.empty() && to.preparation.only_commits()) return count(tag, ConfirmTracker::Vote::abstain);
   if (to.empty())
     return count(tag, to.found ? ConfirmTracker::Vote::yes : ConfirmTracker::Vote::gone);
   CommandBatch& batch = client_.batch();
   ContentBlock own;
   queue::Publish command =
-      command_of(message, to.delay, upload, to.replies.empty() ? batch.block_for(to) : own);
+      command_of(message, to, upload, to.replies.empty() ? batch.block_for(to) : own);
   // A shovel can bring a slice from another broker at any level.
   if (!message.native.empty() && !client_.context().catalog().allows(native_slices_level))
     command.content.native = {};

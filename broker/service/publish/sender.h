@@ -20,7 +20,7 @@ class SelectiveRetry;
 class SequenceGuard;
 
 // Builds the command without origin and queues. `upload` is the body's upload, or null.
-queue::Publish command_of(const Message& message, const Delay& delay, const Upload* upload,
+queue::Publish command_of(const Message& message, const Destinations& to, const Upload* upload,
                           ContentBlock& block);
 
 class Sender {

@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 #include "broker/service/publish/commit_plan.h"
-#include "broker/service/publish/prepared.h"
 
 namespace warren::service {
 
@@ -33,7 +32,7 @@ std::span<const Transaction::Settled> Transactor::settled() const {
 }
 
 Result<void> Transactor::keep(Message message, const Destinations& to, const Upload* upload) {
-  if (to.empty()) tx_->commits_nothing |= commits(message.properties);
+  if (to.empty()) tx_->commits_nothing |= to.preparation.only_commits();
   if (to.empty() && (to.found || !message.mandatory)) return {};
   const Settings& settings = client_.context().settings();
   begin_if_first();
@@ -52,7 +51,7 @@ Result<void> Transactor::keep(Message message, const Destinations& to, const Upl
     upload = &ahead;
   }
   ContentBlock own;
-  Transaction::Published one{command_of(message, to.delay, upload, own), {}, to, message.mandatory};
+  Transaction::Published one{command_of(message, to, upload, own), {}, to, message.mandatory};
   one.whole =
       upload == nullptr ? one.command.content : whole_content(one.command.content, upload->pieces);
   tx_->add(std::move(one));

@@ -46,7 +46,7 @@ bool is_settle_command(const queue::ClientCommand& command) {
 bool cannot_be_prepared(const queue::ClientCommand& command) {
   const auto* publish = std::get_if<queue::Publish>(&command);
   if (publish == nullptr) return std::holds_alternative<queue::PartCommand>(command);
-  return publish->preparation || publish->restored;
+  return publish->preparation.is_certain() || publish->restored;
 }
 
 std::uint64_t count_work_items(const std::vector<queue::ClientCommand>& commands) {

@@ -106,9 +106,9 @@ void NamedTransaction::keep(Sender& sender, Message message, const Destinations&
     upload = &ahead;
   }
   ContentBlock own;
-  Transaction::Published one{command_of(message, to.delay, upload, own), {}, to};
+  Transaction::Published one{command_of(message, to, upload, own), {}, to};
   one.mandatory = need != QueueNeed::never;
-  if (one.command.preparation || one.command.restored)
+  if (one.command.preparation.is_certain() || one.command.restored)
     return set_failure("a prepared or restored message cannot be part of a transaction");
   one.whole =
       upload == nullptr ? one.command.content : whole_content(one.command.content, upload->pieces);

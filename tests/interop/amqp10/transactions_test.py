@@ -177,6 +177,14 @@ def test_a_prepared_publish_fails_the_commit(peer, queue):
     assert txn.discharge() == ROLLBACK
 
 
+def test_an_applications_own_commit_id_does_not_fail_the_commit(peer, channel, queue):
+    txn = Transaction(peer())
+    txn.publish(txn.client.sender(f"/queues/{queue}"), b"a",
+                annotations={symbol("x-commit-id"): "9fceb02"})
+    assert txn.discharge() == "accepted"
+    assert channel.basic_get(queue, auto_ack=True)[2] == b"a"
+
+
 def test_qpid_jms_gets_the_condition_that_it_reports_as_a_rollback(peer):
     client = peer()
     control = client.sender(name="qpid-jms:coordinator:1", target=composite("coordinator"))

@@ -78,7 +78,8 @@ def test_sessions_wills_and_deduplication_return(source: MqttCluster, target: Mq
     with channel_of(source) as channel:
         channel.queue_declare("wills", durable=True)
         channel.queue_bind("wills", "amq.topic", "wills")
-        channel.queue_declare("unique", durable=True, arguments={"x-message-deduplication": True})
+        channel.queue_declare("unique", durable=True,
+                              arguments={"x-message-deduplication": True, "x-cache-size": 100})
         publish(channel, "unique", b"prepared", {"x-prepare-id": "done"})
         publish_unique(channel)
         publish(channel, "unique", b"twin", {"x-prepare-id": "open", "x-deduplication-header": "k"})
@@ -169,3 +170,40 @@ def test_a_full_disk_leaves_nothing_behind(source: MqttCluster, tmp_path: pathli
     assert sorted(tmp_path.rglob("*")) == before
     ctl(source, "backup", tmp_path)
     assert len(ctl(source, "verify_backup", tmp_path)["backups"]) == 2
+
+
+def test_keys_and_prepared_messages_follow_their_messages(source: MqttCluster, target: MqttCluster,
+                                                          tmp_path: pathlib.Path) -> None:
+    source.ctl(1, "add_vhost", "jobs")
+    source.ctl(1, "set_permissions", "-p", "jobs", "guest", ".*", ".*", ".*")
+    ready, delayed = {"x-deduplication-header": "a"}, {"x-deduplication-header": "b"}
+    with channel_of(source, "jobs") as channel:
+        channel.queue_declare("jobs", durable=True, arguments={"x-message-deduplication": True})
+        publish(channel, "jobs", b"ready", ready)
+        publish(channel, "jobs", b"delayed", delayed | {"x-delay": DAY_S * 1000})
+        publish(channel, "jobs", b"prepared", {"x-prepare-id": "open"})
+    ctl(source, "backup", tmp_path)
+    ctl(target, "restore", tmp_path, "--vhost", "jobs")
+    target.ctl(1, "set_permissions", "-p", "jobs", "guest", ".*", ".*", ".*")
+    with channel_of(target, "jobs") as channel:
+        publish(channel, "jobs", b"duplicate", ready)
+        publish(channel, "jobs", b"duplicate", delayed)
+        publish(channel, "jobs", b"commit", {"x-commit-id": "open"})
+        assert drain(channel, "jobs") == [b"ready", b"prepared"]
+        publish(channel, "jobs", b"again", ready)
+        assert drain(channel, "jobs") == [b"again"]
+
+
+@pytest.mark.parametrize("product, expected", [("Warren", []), ("RabbitMQ", [b"job"])])
+def test_only_a_queue_of_an_earlier_warren_is_imported_with_10000_keys(
+        target: MqttCluster, tmp_path: pathlib.Path, product: str, expected: list[bytes]) -> None:
+    arguments = {"x-message-deduplication": True}
+    file = tmp_path / "definitions.json"
+    file.write_text(json.dumps({"product_name": product, "queues": [
+        {"vhost": "/", "name": product, "durable": True, "arguments": arguments}]}))
+    target.ctl(1, "import_definitions", str(file))
+    with channel_of(target) as channel:
+        channel.queue_declare(product, durable=True, arguments=arguments)
+        for bodies in ([b"job"], expected):
+            publish(channel, product, b"job", {"x-deduplication-header": "k"})
+            assert drain(channel, product) == bodies

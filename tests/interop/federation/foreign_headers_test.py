@@ -60,11 +60,12 @@ def test_a_clients_refused_message_is_logged_and_counted(other_cluster: Cluster,
     remote.publish("", "inbox", b"", headers={"x-commit-id": "known"})
     assert count() == before
     with pytest.raises(pika.exceptions.NackError):
-        remote.publish("", "inbox", b"lost", headers={"x-commit-id": "own"})
-    names = ["x-commit-id", "x-rollback-id", "x-publisher-id", "x-delay-level"]
-    for name in names:
-        remote.connect().channel().basic_publish("", "inbox", b"without a confirm",
-                                                 pika.BasicProperties(headers={name: "own"}))
+        remote.publish("", "inbox", b"", headers={"x-commit-id": "unknown"})
+    names: dict[str, Row] = {"x-commit-id": {}, "x-publisher-sequence": {"x-publisher-id": "shop"},
+                             "x-delay-level": {}}
+    for name, others in names.items():
+        properties = pika.BasicProperties(headers={name: "own"} | others)
+        remote.connect().channel().basic_publish("", "inbox", b"", properties)
     wait_until(lambda: count() == before + 1 + len(names), what="the count")
     wait_until(lambda: all(any(name in line and "was not stored" in line
                                for line in other_cluster.log(1).splitlines()) for name in names),

@@ -3,7 +3,7 @@ rollback; who has not decided is asked; and a leader's death forgets nothing."""
 
 import pika
 import pytest
-from queue_helpers import fresh, ready
+from queue_helpers import drain, fresh, ready
 from warren_cluster import wait_until
 
 DURABLE = {"durable": True}
@@ -190,3 +190,54 @@ def test_what_is_prepared_outlives_the_leader(cluster, connect):
     finally:
         cluster.resume(2)
         cluster.wait_for_leaders(2)
+
+
+@every_kind
+def test_an_applications_own_headers_are_data(channel, kind):
+    queue = declare(channel, kind)
+    messages = [(b"small", {"x-commit-id": "9fceb02"}), (b"small", {"x-rollback-id": "v7"}),
+                (b"small", {"x-commit-id": 7}), (b"small", {"x-publisher-id": "shop"}),
+                (b"small", {"x-commit-id": "a", "x-rollback-id": "b"}),
+                (bytes(3 << 20), {"x-commit-id": "large"})]
+    for body, headers in messages:
+        channel.basic_publish("", queue, body, pika.BasicProperties(headers=headers))
+    for body, headers in messages:
+        received, content = get(channel, queue)
+        assert (content, received.headers) == (body, headers)
+    channel.basic_publish("", fresh("no-queue"), b"unroutable", properties(commit_id="a"))
+
+
+def test_a_decision_with_a_body_is_data_only_for_a_queue_that_does_not_know_its_id(channel):
+    knowing, other, exchange = declare(channel), declare(channel), fresh("all")
+    channel.exchange_declare(exchange, "fanout", durable=True)
+    for queue in (knowing, other):
+        channel.queue_bind(queue, exchange)
+    for order in ("kept", "dropped"):
+        channel.basic_publish("", knowing, order, properties(prepare_id=order))
+    for _ in range(2):
+        channel.basic_publish(exchange, "", b"commit", properties(commit_id="kept"))
+        channel.basic_publish(exchange, "", b"rollback", properties(rollback_id="dropped"))
+    assert drain(channel, knowing) == [b"kept"]
+    assert drain(channel, other) == [b"commit", b"rollback"] * 2
+
+
+def test_such_data_is_subject_to_length_limits_but_a_commit_is_not(channel):
+    queue = fresh("limited")
+    channel.queue_declare(queue, durable=True,
+                          arguments={"x-max-length": 1, "x-overflow": "reject-publish"})
+    channel.basic_publish("", queue, b"prepared", properties(prepare_id="a"))
+    with pytest.raises(pika.exceptions.NackError):
+        channel.basic_publish("", queue, b"data", properties(commit_id="b"))
+    channel.basic_publish("", queue, b"commit", properties(commit_id="a"))
+    assert drain(channel, queue) == [b"prepared"]
+
+
+def test_such_data_can_be_part_of_a_transaction_across_groups(connect, channel):
+    queues = [fresh("builds") for _ in range(2)]
+    tx = connect(1).channel()
+    tx.tx_select()
+    for group, queue in enumerate(queues, 1):
+        channel.queue_declare(queue, durable=True, arguments={"x-warren-group": group})
+        tx.basic_publish("", queue, bytes(1000), properties(commit_id="9fceb02"))
+    tx.tx_commit()
+    assert [get(channel, queue)[1] for queue in queues] == [bytes(1000)] * 2

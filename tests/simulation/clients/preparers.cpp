@@ -61,6 +61,8 @@ void Preparers::decide(Client& client, const Key& key) {
 void Preparers::submit(Client& client, const Key& key, PrepareStep step) {
   const Message& message = messages_.at(key);
   Publication publication = Publication::of(key, {client.channel.name_of(message.queue)});
+  // A queue would store a decision with a body if it arrived before its message.
+  if (step != PrepareStep::prepare) publication.body.clear();
   publication.add_header(header_of(step), key.octets());
   publication.add_header("x-prepare-timeout", static_cast<std::int64_t>(world_.draw(200, 3'000)));
   publication.properties.reply_to = "no queue";

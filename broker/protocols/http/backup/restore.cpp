@@ -39,6 +39,7 @@
 #include "broker/records/entries.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/message.h"
+#include "broker/service/publish/prepared.h"
 #include "broker/service/retained/store_access.h"
 
 namespace warren::http {
@@ -243,6 +244,8 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
     publish.duplicate = service::duplicate_key_of(*properties);
   name_parts(publish, item);
   set_saved_state(publish, record, work.now);
+  if (publish.preparation)
+    publish.preparation.is_kept = service::stays_until_decided(*properties, work.level);
   publish.restored.position = position;
   work.commands.emplace_back(target.group, std::move(publish));
   return true;

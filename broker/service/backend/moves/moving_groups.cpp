@@ -50,7 +50,7 @@ queue::Outcome merged_outcome(queue::Outcome first, queue::Outcome second) {
 
 bool is_plain_publish(const queue::ClientCommand& command) {
   const auto* publish = std::get_if<queue::Publish>(&command);
-  return publish != nullptr && !publish->preparation && !publish->restored;
+  return publish != nullptr && !publish->preparation.is_certain() && !publish->restored;
 }
 
 // None if the query does not follow its queue. An answer with message ids of the new group would

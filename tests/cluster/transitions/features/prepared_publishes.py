@@ -1,5 +1,6 @@
 """Prepared messages that wait for their decision, and a decision that a queue remembers."""
 
+import pika
 from comparison import Loss
 from feature import BACKUPS_OF_LEVEL_3, DAY_MS, MESSAGES, ONLY_WARREN, Feature, Observations
 
@@ -10,7 +11,8 @@ class PreparedPublishes(Feature):
                    "A backup of 0.3.0 has no deduplication state.", "^messages > commit a$"),)
 
     def decide(self, decision: str, name: str) -> str:
-        return self.amqp.offer("", self.queue, "decision", headers={f"x-{decision}-id": name})
+        properties = pika.BasicProperties(headers={f"x-{decision}-id": name})
+        return self.amqp.attempt("basic_publish", "", self.queue, b"", properties, mandatory=True)
 
     def build(self) -> None:
         self.queue = self.add_queue()

@@ -137,10 +137,11 @@ TEST(Properties, ScanSeesADelay) {
 TEST(Properties, ScanSeesAPublishersNumber) {
   for (const char* name : {"x-publisher-id", "x-publisher-sequence"}) {
     const std::string raw = encode_properties({.headers = FieldTable{{name, std::int32_t{1}}}});
-    EXPECT_TRUE(scan_properties(raw)->has_publisher);
+    EXPECT_FALSE(scan_properties(raw)->has_publisher) << "alone, it is the application's data";
   }
-  const std::string raw = encode_properties({.headers = FieldTable{{"x-publisher", "a"}}});
-  EXPECT_FALSE(scan_properties(raw)->has_publisher);
+  const std::string raw = encode_properties(
+      {.headers = FieldTable{{"x-publisher-id", "a"}, {"x-publisher-sequence", std::int32_t{1}}}});
+  EXPECT_TRUE(scan_properties(raw)->has_publisher);
 }
 
 TEST(Properties, PersistentMeansDeliveryModeTwo) {

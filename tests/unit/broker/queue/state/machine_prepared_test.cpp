@@ -269,5 +269,84 @@ TEST(MachinePrepared, SoManyWaitInAQueueAndNoMore) {
   EXPECT_EQ(world.machine.enqueue(command, effects).code, OutcomeCode::ok);
 }
 
+class KeptPrepared : public testing::Test {
+ protected:
+  KeptPrepared() { world.start(); }
+  OutcomeCode send(PrepareStep step, bool asks = false) {
+    const Preparation preparation{{1, 5}, 6000, step, asks, true, step != PrepareStep::prepare};
+    return publish_prepared(world, orders, preparation, {.size = 5}).code;
+  }
+  const QueueRecord& record() const { return *world.machine.find(orders); }
+
+  World world;
+};
+
+TEST_F(KeptPrepared, ADecisionWithABodyIsDataIfTheIdIsUnknown) {
+  EXPECT_EQ(send(PrepareStep::commit), OutcomeCode::ok);
+  EXPECT_EQ(send(PrepareStep::roll_back), OutcomeCode::ok);
+  EXPECT_EQ(record().messages.size(), 2U);
+}
+
+TEST_F(KeptPrepared, ARepeatedCommitIsNotData) {
+  send(PrepareStep::prepare);
+  EXPECT_EQ(send(PrepareStep::commit), OutcomeCode::ok);
+  EXPECT_EQ(send(PrepareStep::commit), OutcomeCode::ok);
+  EXPECT_EQ(send(PrepareStep::roll_back), OutcomeCode::rejected);
+  EXPECT_EQ(record().messages.size(), 1U);
+}
+
+TEST_F(KeptPrepared, ARepeatedRollbackIsNotData) {
+  send(PrepareStep::prepare);
+  EXPECT_EQ(send(PrepareStep::roll_back), OutcomeCode::ok);
+  EXPECT_EQ(send(PrepareStep::roll_back), OutcomeCode::ok);
+  EXPECT_EQ(send(PrepareStep::commit), OutcomeCode::not_prepared);
+  EXPECT_EQ(record().messages.size() + record().aside(), 0U);
+}
+
+TEST_F(KeptPrepared, WithoutAnAddressItWaitsWithoutATimer) {
+  send(PrepareStep::prepare);
+  EXPECT_FALSE(world.machine.next_due());
+  EXPECT_FALSE(copy_by_snapshot(world.machine).next_due());
+  world.pass(86'400'000);
+  send(PrepareStep::commit);
+  EXPECT_EQ(record().messages.size(), 1U);
+  EXPECT_TRUE(record().prepared->was_committed({1, 5}, world.stamp()));
+}
+
+TEST_F(KeptPrepared, ItsQuestionsNeverEnd) {
+  send(PrepareStep::prepare, true);
+  for (int asked = 0; asked < 300; ++asked) {
+    world.pass(question_interval_ms);
+    const DeadLetter* question = world.machine.dead_letters().next(orders, DeadLetterNumber(1));
+    ASSERT_NE(question, nullptr) << asked;
+    world.machine.finish_dead_letter(orders, question->number, world.effects);
+  }
+  EXPECT_EQ(copy_by_snapshot(world.machine).find(orders)->aside(), 1U);
+}
+
+TEST_F(KeptPrepared, ATransactionStagesWhatMayBeData) {
+  send(PrepareStep::prepare);
+  world.machine.create(bills, {}, world.effects);
+  const std::vector queues{orders, bills};
+  TransactionWork work;
+  work.add({.message = {world.begin_entry(), Slot(0)},
+            .size = 5,
+            .queues = queues,
+            .preparation = {{1, 5}, 0, PrepareStep::commit, false, true, true}},
+           world.machine);
+  TransactionStep step{.action = TransactionAction::prepare,
+                       .id = {session_a, 1},
+                       .primary = GroupId(1),
+                       .items = 1};
+  ASSERT_EQ(world.machine.transact(step, std::move(work), world.effects).code, OutcomeCode::ok);
+  Machine restored = copy_by_snapshot(world.machine);
+  step.action = TransactionAction::commit;
+  restored.transact(step, {}, world.effects);
+  EXPECT_EQ(restored.find(orders)->aside(), 0U);
+  EXPECT_EQ(restored.find(orders)->messages.size(), 1U);
+  EXPECT_EQ(restored.find(bills)->messages.size(), 1U);
+  EXPECT_EQ(broken_invariant(restored), "");
+}
+
 }  // namespace
 }  // namespace warren::queue

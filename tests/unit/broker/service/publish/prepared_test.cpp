@@ -1,4 +1,5 @@
 #include "broker/service/publish/prepared.h"
+#include "broker/catalog/level_6.h"
 
 #include <gmock/gmock.h>
 
@@ -16,9 +17,11 @@ amqp::BasicProperties with(std::initializer_list<amqp::Field> headers) {
   return properties;
 }
 
-Result<queue::Preparation> preparation_in(const amqp::BasicProperties& properties) {
+Result<queue::Preparation> preparation_in(const amqp::BasicProperties& properties,
+                                          bool has_body = false,
+                                          catalog::Level level = catalog::level_6) {
   const std::string raw = amqp::encode_properties(properties);
-  return service::preparation_of(amqp::scan_properties(raw).value());
+  return service::preparation_of(amqp::scan_properties(raw).value(), has_body, level);
 }
 
 TEST(Preparation, IsWhatTheHeadersSay) {
@@ -38,6 +41,25 @@ TEST(Preparation, IsWhatTheHeadersSay) {
   asking.reply_to = "answers";
   EXPECT_TRUE(preparation_in(asking)->asks);
   EXPECT_EQ(preparation_in(asking)->timeout_ms, 86'400'000u);
+}
+
+TEST(Preparation, WithABodyADecisionMayBeData) {
+  const amqp::Field commit{"x-commit-id", "9fceb02"};
+  EXPECT_TRUE(preparation_in(with({commit}), true)->may_be_data);
+  EXPECT_FALSE(preparation_in(with({commit}), false)->may_be_data);
+  EXPECT_FALSE(preparation_in(with({commit}), true, catalog::Level(5))->may_be_data);
+  EXPECT_FALSE(preparation_in(with({{"x-commit-id", std::int32_t{7}}}), true).value());
+  EXPECT_FALSE(preparation_in(with({commit, {"x-rollback-id", "r"}}), true).value());
+  EXPECT_EQ(preparation_in(with({commit, {"x-prepare-id", "a"}}), true)->step,
+            PrepareStep::prepare);
+}
+
+TEST(Preparation, StaysUntilItIsDecidedUnlessItsPublisherSaysOtherwise) {
+  const amqp::Field prepare{"x-prepare-id", "a"};
+  EXPECT_TRUE(preparation_in(with({prepare}))->is_kept);
+  EXPECT_FALSE(preparation_in(with({prepare}), true, catalog::Level(5))->is_kept);
+  EXPECT_FALSE(preparation_in(with({prepare, {"x-prepare-discard", true}}))->is_kept);
+  EXPECT_FALSE(preparation_in(with({prepare, {"x-prepare-discard", "true"}}))->is_kept);
 }
 
 class Prepared : public FrontendTest {
@@ -72,7 +94,7 @@ TEST_F(Prepared, WrongHeadersAreRefusedInWords) {
   Client client(port());
   client.open();
   for (const Case& one : cases) {
-    client.publish(1, "", "q", "x", false, one.properties);
+    client.publish(1, "", "q", "", false, one.properties);
     const auto closed = client.expect<amqp::ChannelClose>(1);
     EXPECT_EQ(closed.reply_code, 406);
     EXPECT_THAT(closed.reply_text, testing::HasSubstr(one.text));

@@ -34,17 +34,14 @@ TEST_F(Numbered, APublishTellsWhoseItIsAndWhichOne) {
   });
 }
 
-TEST_F(Numbered, WhatIsHalfSaidOrNoNumberIsRefused) {
+TEST_F(Numbered, AnInvalidNameOrNumberIsRefused) {
   Client client(port());
   client.open();
   client.declare(1, "q");
   const amqp::Field id{"x-publisher-id", "shop"}, number{"x-publisher-sequence", std::int32_t{1}};
-  const std::string both = "x-publisher-id and x-publisher-sequence must be set together";
   const std::string name = "x-publisher-id must be a string of 1 to 255 bytes";
   const std::string count = "x-publisher-sequence must be an integer of 0 or more";
   for (const auto& [headers, why] : std::vector<std::pair<amqp::FieldTable, std::string>>{
-           {{id}, both},
-           {{number}, both},
            {{{"x-publisher-id", std::int32_t{7}}, number}, name},
            {{{"x-publisher-id", ""}, number}, name},
            {{{"x-publisher-id", std::string(256, 'x')}, number}, name},
