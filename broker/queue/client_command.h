@@ -133,7 +133,8 @@ struct Seal {
   QueueId queue;
   bool if_unused = false;
   bool if_empty = false;
-  bool if_expired = false;  // level 5: the leader that resolves it must find the queue expired
+  bool if_expired = false;     // level 5: the leader that resolves it must find the queue expired
+  bool if_no_delayed = false;  // level 6: refused as in_use while the queue has a delayed message
 };
 
 // One step of an atomic transaction (level 3). Outcome: ok, or rejected with a TransactionRefusal.

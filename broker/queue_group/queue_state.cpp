@@ -149,6 +149,9 @@ class BatchRun {
   queue::Outcome operator()(const queue::Seal& s) {
     SealFound found;
     if (seal_ < verdicts_.sealed.size()) found = verdicts_.sealed[seal_++];
+    // The leader's verdict cannot include the publishes that were in flight.
+    if (const queue::QueueRecord* record = machine_.find(s.queue); record && s.if_no_delayed)
+      found.in_use |= !record->delayed.empty();
     return machine_.seal(s.queue, s.if_empty, {found.in_use, found.held}, effects_);
   }
   queue::Outcome operator()(const queue::Part& p) {

@@ -1,6 +1,6 @@
 // AutoDelete: reports an auto-delete queue that has lost its consumers, again and again until it is
 // sealed or has a consumer. One deletion can fail: it may find no quorum, or the queue may still be
-// waiting for a session. Owned by a Dispatcher; pure.
+// waiting for a session or have a delayed message. Owned by a Dispatcher; pure.
 #pragma once
 
 #include <map>
@@ -27,7 +27,7 @@ class AutoDelete {
   void watch_after_failover(const QueueRecord& record);
 
   // These tell something only about a queue without consumers. A watched queue is deleted unless a
-  // consumer comes. It is abandoned if its last report had nobody to wait for.
+  // consumer comes. It is abandoned if its last report had nothing to wait for.
   bool is_watched(QueueId id) const { return watched_.contains(id); }
   bool is_abandoned(QueueId id) const { return is_watched(id) && watched_.at(id); }
 

@@ -86,11 +86,11 @@ void QueueExpiry::tick() {
       continue;
     }
     // The queue cannot be deleted then, so an earlier report has had no effect.
-    const bool awaits_consumers =
-        queue.hold.expects_session() || context_.machine.moves().paused().contains(queue.id);
-    if (awaits_consumers && !may_be_sealed) queue.expiry.edit().reported_ = false;
-    const bool used = !queue.consumers.empty() || queue.admission.has_waiting() ||
-                      queue.stopped() || awaits_consumers;
+    const bool must_wait = queue.hold.expects_session() || !record->delayed.empty() ||
+                           context_.machine.moves().paused().contains(queue.id);
+    if (must_wait && !may_be_sealed) queue.expiry.edit().reported_ = false;
+    const bool used =
+        !queue.consumers.empty() || queue.admission.has_waiting() || queue.stopped() || must_wait;
     if (!used && !std::exchange(queue.expiry.edit().expired_, true))
       context_.pending.expired.push_back(queue.id);
     // Check again later, in case the queue is not deleted now.

@@ -269,6 +269,7 @@ class BatchDecoder {
     s.if_unused = (header_.seal_flags(seal_) & 1) != 0;
     s.if_empty = (header_.seal_flags(seal_) & 2) != 0;
     s.if_expired = (header_.seal_flags(seal_) & 4) != 0;
+    s.if_no_delayed = (header_.seal_flags(seal_) & 8) != 0;
     ++seal_;
     out.emplace_back(s);
     return true;

@@ -118,7 +118,7 @@ class BatchEncoder {
     run(seal_kind);
     header_.add_seal_queue(s.queue.value);
     header_.add_seal_flags((s.if_unused ? 1u : 0u) | (s.if_empty ? 2u : 0u) |
-                           (s.if_expired ? 4u : 0u));
+                           (s.if_expired ? 4u : 0u) | (s.if_no_delayed ? 8u : 0u));
   }
 
   std::string finish() {

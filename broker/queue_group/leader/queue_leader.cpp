@@ -5,6 +5,7 @@
 
 #include "broker/catalog/consumer_marks_level.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/policy/delayed_deletion.h"
 #include "broker/catalog/redeclaration_level.h"
 #include "broker/queue/dispatch/filtered_consumers.h"
 #include "broker/queue_group/leader/filter_matcher.h"
@@ -291,7 +292,10 @@ void QueueLeader::poll(BootTime now) {
     std::erase_if(*unused,
                   [this](QueueId id) { return group_.machine().moves().paused().contains(id); });
   for (QueueId queue : poll_.consumers_gone)
-    if (const auto* record = group_.machine().find(queue); record && record->settings->auto_delete)
+    if (const auto* record = group_.machine().find(queue);
+        record && record->settings->auto_delete &&
+        (record->delayed.empty() ||
+         !catalog::waits_for_delayed_messages(reconciler_.snapshot().queue(queue))))
       group_.tell(QueueUnused{queue});
   for (QueueId queue : poll_.expired)
     group_.tell(QueueUnused{queue, reconciler_.snapshot().allows(catalog::redeclaration_level)});

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <utility>
 
 #include "broker/base/done.h"
 #include "broker/base/ids.h"
@@ -34,6 +35,11 @@ class Definitions {
   // deleted messages.
   virtual void delete_queue(QueueId queue, bool if_unused, bool if_empty,
                             Done<std::uint64_t> done) = 0;
+  // The same with `if_unused`, for auto-deletion. A cluster also spares a queue that has a delayed
+  // message, whose leader deletes it later.
+  virtual void auto_delete_queue(QueueId queue, Done<std::uint64_t> done) {
+    delete_queue(queue, true, false, std::move(done));
+  }
 
   // Both are notified of each new catalog. `traffic` counts the queues that are declared and
   // deleted here.

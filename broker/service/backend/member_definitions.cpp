@@ -1,6 +1,8 @@
 #include "broker/service/backend/member_definitions.h"
 
 #include <utility>
+#include "broker/catalog/level_6.h"
+#include "broker/catalog/policy/delayed_deletion.h"
 #include "broker/catalog/policy/queue_locator.h"
 #include "broker/catalog/super_streams/super_streams.h"
 #include "broker/service/audit/audit_log.h"
@@ -19,6 +21,14 @@ std::size_t partitions_declared_by(const catalog::Command& command) {
   const auto* extend = std::get_if<catalog::ExtendTopic>(&command);
   return extend != nullptr ? extend->to - extend->from : 0;
 }
+queue::Seal seal_of_unused(const catalog::Snapshot& catalog, QueueId queue, bool if_expired) {
+  return {.queue = queue,
+          .if_unused = true,
+          .if_expired = if_expired,
+          .if_no_delayed = catalog.allows(catalog::level_6) &&
+                           catalog::waits_for_delayed_messages(catalog.queue(queue))};
+}
+
 }  // namespace
 
 MemberDefinitions::MemberDefinitions(runtime::Scheduler& reactor,
@@ -130,8 +140,12 @@ void MemberDefinitions::on_catalog(std::shared_ptr<const catalog::Snapshot> cata
   }
 }
 
+void MemberDefinitions::auto_delete_queue(QueueId queue, Done<std::uint64_t> done) {
+  deletions_.start(seal_of_unused(*catalog_, queue, false), std::move(done));
+}
+
 void MemberDefinitions::on_unused(QueueId queue, bool if_expired) {
-  deletions_.start({.queue = queue, .if_unused = true, .if_expired = if_expired},
+  deletions_.start(seal_of_unused(*catalog_, queue, if_expired),
                    audited_deletion_by_node(*catalog_, queue, [](const auto&) {}));
 }
 

@@ -29,6 +29,7 @@ class MemberDefinitions final : public Definitions {
                     Done<std::uint64_t> done) override {
     deletions_.start({{}, queue, if_unused, if_empty}, std::move(done));
   }
+  void auto_delete_queue(QueueId queue, Done<std::uint64_t> done) override;
   void report_to(const Watchers& watchers) override { watchers_ = watchers; }
 
   void on_catalog(std::shared_ptr<const catalog::Snapshot> catalog);

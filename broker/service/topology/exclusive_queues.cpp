@@ -37,8 +37,11 @@ class QueueDeletions : public std::enable_shared_from_this<QueueDeletions> {
       const auto done = [self = shared_from_this()](const auto& deleted) {
         self->on_finished(deleted);
       };
-      definitions_.delete_queue(queue, if_unused_, false,
-                                audited_deletion_by_node(*definitions_.catalog(), queue, done));
+      auto audited = audited_deletion_by_node(*definitions_.catalog(), queue, done);
+      if (if_unused_)
+        definitions_.auto_delete_queue(queue, std::move(audited));
+      else
+        definitions_.delete_queue(queue, false, false, std::move(audited));
     }
   }
 

@@ -14,7 +14,7 @@ namespace warren::service {
 
 // Deletes the queues, then calls `done`: at once if there are none. A queue that is gone already,
 // or that stays because of `if_unused`, is no error. Error: 541 or 320, the cluster did not answer.
-// The other deletions continue after an error is reported.
+// The other deletions continue after an error is reported. `if_unused` is for auto-deletion.
 void delete_queues(Definitions& definitions, const std::set<QueueId>& queues, bool if_unused,
                    const Done<void>& done);
 

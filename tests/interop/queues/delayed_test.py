@@ -180,3 +180,24 @@ def test_delays_outlive_their_leader(cluster, connect):
     for (_, when, header) in seen:
         late = when - began + header / 1000
         assert late >= 0 and timing.at_most(late, 1.5)
+
+
+@pytest.mark.parametrize("durable", [True, False])
+@pytest.mark.parametrize("options", [{"auto_delete": True}, {"arguments": {"x-expires": 500}}],
+                         ids=["auto-delete", "x-expires"])
+def test_an_unused_queue_is_deleted_only_after_its_delayed_messages(cluster, connect, channel,
+                                                                    durable, options):
+    def names():
+        return {row["name"] for row in cluster.http(1, "/api/queues/%2F?columns=name")}
+
+    waiting, control = fresh("waiting"), fresh("control")
+    worker = connect(2).channel()
+    for queue in (waiting, control):
+        worker.queue_declare(queue, durable=durable, **options)
+        worker.basic_consume(queue, lambda *_: None)
+    channel.basic_publish("", waiting, b"later", delayed(3_600_000))
+    worker.connection.close()
+    wait_until(lambda: control not in names(), what="the deletion of a queue without messages")
+    assert channel.queue_declare(waiting, durable=durable, **options).method.consumer_count == 0
+    assert channel.queue_purge(waiting).method.message_count == 1
+    wait_until(lambda: waiting not in names(), what="the deletion after the purge")

@@ -92,6 +92,24 @@ class LocalGroupTest : public ::testing::Test {
   std::unique_ptr<LocalGroup> group;
 };
 
+TEST_F(LocalGroupTest, ADelayedMessageInFlightPreventsTheDeletionOfAnUnusedQueue) {
+  be_born();
+  Told front;
+  const auto client = client_of(front, life);
+  const QueueId queue = declare();
+  client->connect(now);
+  Publish delayed = naming(queue, {}, 0);
+  delayed.delay_ms = 60'000;
+  const auto is_sealed_by = [&](std::vector<ClientCommand> commands) {
+    client->submit(std::move(commands), now);
+    settle(*client, front);
+    return group->replica().state().machine().find(queue)->sealed;
+  };
+  EXPECT_FALSE(
+      is_sealed_by({delayed, Seal{.queue = queue, .if_unused = true, .if_no_delayed = true}}));
+  EXPECT_TRUE(is_sealed_by({Seal{.queue = queue, .if_unused = true}})) << "as a client asks";
+}
+
 // A client of a host, which may be lost then: but for time nothing passes.
 class LostHostTest : public LocalGroupTest {
  protected:

@@ -32,6 +32,18 @@ TEST_F(RepeatedAutoDeleteTest, AQueueIsReportedUntilItIsSealed) {
   EXPECT_FALSE(is_reported_after(2000));
 }
 
+TEST_F(RepeatedAutoDeleteTest, AQueueIsNotAbandonedWhileItHasADelayedMessage) {
+  world.publish(bills, 5, {}, {}, 5000);
+  world.dispatcher.cancel_consumer(session_a, ConsumerNumber(1), world.now);
+  for (const std::int64_t milliseconds : {0, 2000, 2000, 1000}) {
+    EXPECT_EQ(declare(), DeletionState::none);
+    world.pass(milliseconds);
+    world.run();
+  }
+  EXPECT_TRUE(is_reported_after(1000));
+  EXPECT_EQ(declare(), DeletionState::begun);
+}
+
 TEST_F(RepeatedAutoDeleteTest, ANewLeaderTriesAgainIfTheQueueWasStillOnHold) {
   world.lead(2);
   EXPECT_EQ(declare(), DeletionState::awaits_consumers);

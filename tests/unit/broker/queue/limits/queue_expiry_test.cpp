@@ -15,6 +15,17 @@ TEST_F(LimitsTest, AnUnusedQueueExpires) {
   EXPECT_EQ(world.run().expired, std::vector{orders});
 }
 
+TEST_F(LimitsTest, AQueueDoesNotExpireWhileItHasADelayedMessage) {
+  start({.expires_ms = 5000});
+  world.publish(orders, 5, {}, {}, 8000);
+  for (const std::int64_t milliseconds : {5000, 2000, 1000}) {
+    world.pass(milliseconds);
+    EXPECT_TRUE(world.run().expired.empty());
+  }
+  world.pass(1000);
+  EXPECT_EQ(world.run().expired, std::vector{orders});
+}
+
 // Nothing was due in the group for a minute, so no tick has updated the dispatcher's time.
 TEST_F(LimitsTest, AnIdleGroupKnowsTheTimeWhenAQueueIsDeclared) {
   start(Settings{});
