@@ -9,6 +9,7 @@
 #include "broker/queue/client_command.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/state/machine.h"
+#include "broker/queue/stream/stream_reading.h"
 
 namespace warren::queue {
 
@@ -63,6 +64,7 @@ struct ReadFact {
   Ordinal next;
   bool reset = false;    // the next consumer starts at `next`, even if that moves the offset back
   Seniority reset_at{};  // feature level 5: older consumers no longer move the offset
+  OffsetKind kind = OffsetKind::below_level_6;
   bool operator==(const ReadFact&) const = default;
 };
 

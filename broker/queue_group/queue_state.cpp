@@ -60,7 +60,8 @@ void apply_early_facts(const QueueEntry& entry, queue::Machine& machine, queue::
   for (const queue::UseFact& use : entry.uses)
     machine.note_use(use.queue, use.unused_since);
   for (const queue::ReadFact& read : entry.read_through)
-    machine.read_through(read.queue, read.tag, read.next, read.reset, read.reset_at);
+    if (machine.streams().admit_offset(read.queue, read.tag, read.kind))
+      machine.read_through(read.queue, read.tag, read.next, read.reset, read.reset_at);
 }
 
 // Runs one batch's commands against the machine.

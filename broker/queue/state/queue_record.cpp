@@ -34,6 +34,7 @@ enum Rare : std::uint64_t {
   has_producers = 512,            // feature level 4
   has_ledger = 1024,              // feature level 6
   has_message_keys = 2048,        // feature level 6
+  has_provisional = 4096,         // feature level 6
   has_cleaning = 8192,            // feature level 4
   has_open_transactions = 16384,  // feature level 5
   has_offset_resets = 32768,      // feature level 5
@@ -226,7 +227,8 @@ std::uint64_t QueueRecord::rare() const {
          (stream && stream->has_recorded_resets() ? has_offset_resets : 0) |
          (ledger.is_open() ? has_ledger : 0) | (picked->empty() ? 0 : has_picked) |
          (has_exclusive_consumer ? is_exclusively_used : 0) |
-         (message_keys->empty() ? 0 : has_message_keys);
+         (message_keys->empty() ? 0 : has_message_keys) |
+         (stream && stream->provisional_offsets() > 0 ? has_provisional : 0);
 }
 
 void QueueRecord::encode_rare(ByteWriter& out) const {
@@ -246,6 +248,7 @@ void QueueRecord::encode_rare(ByteWriter& out) const {
   if (!producers->empty()) producers->encode(out);
   if (ledger.is_open()) ledger.encode(out);
   if (!message_keys->empty()) message_keys->encode(out);
+  if (stream && stream->provisional_offsets() > 0) stream->encode_provisional(out);
   if (!cleaning->empty()) cleaning->encode(out);
   if (!transactions->empty()) transactions->encode(out);
   if ((rare() & has_offset_resets) != 0) stream->encode_resets(out);
@@ -257,7 +260,7 @@ bool QueueRecord::decode_rare(ByteReader& in) {
   if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered | has_restore |
                has_arrivals | has_aside_keys | has_log | has_producers | has_ledger | has_cleaning |
                has_open_transactions | has_offset_resets | has_picked | is_exclusively_used |
-               has_message_keys) ||
+               has_message_keys | has_provisional) ||
       ((there & has_keys) != 0) != bool(keys))
     return false;
   if ((there & has_publishers) != 0) {
@@ -278,6 +281,10 @@ bool QueueRecord::decode_rare(ByteReader& in) {
   if ((there & has_producers) != 0 && !producers.edit().decode(in)) return false;
   if ((there & has_ledger) != 0 && !ledger.decode(in)) return false;
   if ((there & has_message_keys) != 0 && !message_keys.edit().decode(in)) return false;
+  if ((there & has_provisional) != 0) {
+    if (!stream) return false;
+    stream->decode_provisional(in);
+  }
   if ((there & has_cleaning) != 0 && !(stream && cleaning.edit().decode(in))) return false;
   if ((there & has_open_transactions) != 0 && !(stream && transactions.edit().decode(in)))
     return false;

@@ -71,6 +71,30 @@ StreamBook::Reader& StreamBook::hear_of(std::string_view tag) {
   return reader->second;
 }
 
+bool StreamBook::admit(std::string_view tag, OffsetKind kind) {
+  if (kind == OffsetKind::below_level_6) return true;
+  const bool is_automatic = kind == OffsetKind::automatic;
+  if (const auto known = readers_.find(tag); known != readers_.end()) {
+    known->second.is_provisional &= is_automatic;
+    return true;
+  }
+  const bool is_provisional = is_automatic && readers_.size() >= most_readers;
+  if (readers_.size() >= max_offsets || (is_provisional && provisional_offsets() >= most_readers)) {
+    const auto oldest = std::ranges::min_element(readers_, {}, [](const auto& known) {
+      return std::pair(!known.second.is_provisional, known.second.turn);
+    });
+    if (is_automatic && !oldest->second.is_provisional) return false;
+    readers_.erase(oldest);
+  }
+  readers_.emplace(tag, Reader{.is_provisional = is_provisional});
+  return true;
+}
+
+std::size_t StreamBook::provisional_offsets() const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      readers_, [](const auto& known) { return known.second.is_provisional; }));
+}
+
 void StreamBook::read_through(std::string_view tag, Ordinal next) {
   Reader& reader = hear_of(tag);
   reader.next = std::max(reader.next, next);
@@ -152,6 +176,16 @@ void StreamBook::encode_resets(ByteWriter& out) const {
 void StreamBook::decode_resets(ByteReader& in) {
   for (auto& [tag, reader] : readers_)
     reader.reset_at = {Term(in.varint()), in.varint()};
+}
+
+void StreamBook::encode_provisional(ByteWriter& out) const {
+  for (const auto& [tag, reader] : readers_)
+    out.boolean(reader.is_provisional);
+}
+
+void StreamBook::decode_provisional(ByteReader& in) {
+  for (auto& [tag, reader] : readers_)
+    reader.is_provisional = in.boolean();
 }
 
 }  // namespace warren::queue

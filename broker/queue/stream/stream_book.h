@@ -14,6 +14,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/index/message_list.h"
+#include "broker/queue/stream/stream_reading.h"
 
 namespace warren::queue {
 
@@ -21,8 +22,10 @@ class StreamBook {
  public:
   // Times are told to a second: a run of messages that came within one costs one entry.
   static constexpr std::uint64_t run_ms = 1000;
-  // Clients make up tags: those that were heard of last are kept.
+  // Clients make up tags. Once a stream has this many offsets, further automatic ones are
+  // provisional, and it keeps as many of those. Below feature level 6 it is the limit of all.
   static constexpr std::size_t most_readers = 4096;
+  static constexpr std::size_t max_offsets = 16384;
 
   // A stamp that falls counts as part of the last run. REQUIRES: ordinals ascend.
   void note(Ordinal ordinal, Stamp stamp);
@@ -48,6 +51,10 @@ class StreamBook {
   // How often one did since this object was made: who read ahead looks again when there are more.
   std::uint64_t gaps() const { return gaps_; }
 
+  // Adds the tag if it is new, for the call that follows. At a limit, the least recently used
+  // provisional offset is forgotten. Only a requested offset can displace one that is not
+  // provisional, so an automatic one may find no room, and the result is false then.
+  bool admit(std::string_view tag, OffsetKind kind);
   // The consumers of that tag are there, and have acknowledged everything below `next`. Falls
   // by a reset alone.
   void read_through(std::string_view tag, Ordinal next);
@@ -76,6 +83,10 @@ class StreamBook {
   // Feature level 5: reset_at() of each tag. REQUIRES: decode() comes first.
   void encode_resets(ByteWriter& out) const;
   void decode_resets(ByteReader& in);
+  // Feature level 6: which offsets are provisional. REQUIRES: decode() comes first.
+  std::size_t provisional_offsets() const;
+  void encode_provisional(ByteWriter& out) const;
+  void decode_provisional(ByteReader& in);
 
  private:
   struct Run {
@@ -89,6 +100,7 @@ class StreamBook {
     Ordinal next;
     std::uint64_t turn = 0;  // when it was heard of last
     Seniority reset_at;
+    bool is_provisional = false;
   };
   Reader& hear_of(std::string_view tag);
 

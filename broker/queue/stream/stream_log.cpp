@@ -143,6 +143,11 @@ void StreamLog::drop(QueueRecord& record, const Message& message, Removal reason
   if (!record.tail || !record.tail->contains(message.ordinal)) bodies_.release(message.id, effects);
 }
 
+bool StreamLog::admit_offset(QueueId id, std::string_view tag, OffsetKind kind) {
+  QueueRecord* record = queues_.find(id);
+  return record != nullptr && record->stream && record->stream->admit(tag, kind);
+}
+
 void StreamLog::store_offset(QueueId id, std::string_view tag, Ordinal next, bool reset,
                              Seniority reset_at) {
   QueueRecord* record = queues_.find(id);

@@ -45,6 +45,8 @@ class StreamLog {
   // passed them.
   void append_restored(QueueRecord& record, Message message, const RestoredState& state, Stamp now,
                        Effects& effects, const BatchRow& batch = {});
+  // See StreamBook::admit(). Call it before store_offset(), and skip that if it returns false.
+  bool admit_offset(QueueId id, std::string_view tag, OffsetKind kind);
   // Stores where the next consumer with that tag starts. Only a reset moves the offset back.
   void store_offset(QueueId id, std::string_view tag, Ordinal next, bool reset,
                     Seniority reset_at = {});

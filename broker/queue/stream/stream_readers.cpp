@@ -60,6 +60,8 @@ void StreamReaders::start(DispatchQueue& queue, ConsumerState& state) {
   std::optional<Ordinal> next;
   if (is_tracked(*record, state.consumer) && !record->settings->single_active)
     next = stored_offset(queue, *record, offset_name(*record, state.consumer));
+  // A tag that returns is not one of those that clients generate.
+  if (next && state.consumer.reading) state.consumer.reading->is_automatic = false;
   state.cursor->seek(next.value_or(starting_point(*record, reading)));
   // A new consumer gets the compacted past. One that continues at a stored offset skips nothing.
   state.cursor->follow_from(next.value_or(record->messages.next(only_level)));
@@ -230,7 +232,7 @@ Result<ResetAsked> StreamReaders::reset(const QueueRecord& record, const OffsetR
   readers.offsets_.insert_or_assign(name, Offset{next, false, at});
   readers.resets_ = std::max(readers.resets_, record.stream->resets()) + 1;
   context_.pending.needs.reads.push_back(
-      {record.id, name, next, true, is_recorded ? at : Seniority()});
+      {record.id, name, next, true, is_recorded ? at : Seniority(), OffsetKind::requested});
   return ResetAsked{next, readers.resets_};
 }
 
@@ -248,6 +250,8 @@ void StreamReaders::advance_offset(DispatchQueue& queue, const QueueRecord& reco
     it = offsets.emplace(name, Offset()).first;
   }
   it->second.next = next;
+  const bool is_automatic = consumer.reading && consumer.reading->is_automatic;
+  it->second.kind = is_automatic ? OffsetKind::automatic : OffsetKind::requested;
   if (std::exchange(it->second.unsaved, true)) return;
   unsaved_.insert(queue.id);
   if (!save_at_) save_at_ = context_.term.now() + context_.config.save_reading_after;
@@ -330,7 +334,8 @@ std::size_t StreamReaders::serve(DispatchQueue& queue, const QueueRecord& record
 void StreamReaders::save_offsets(DispatchQueue& queue) {
   for (auto& [name, offset] : queue.readers.edit().offsets_)
     if (std::exchange(offset.unsaved, false))
-      context_.pending.needs.reads.push_back({queue.id, name, offset.next});
+      context_.pending.needs.reads.push_back(
+          {.queue = queue.id, .tag = name, .next = offset.next, .kind = offset.kind});
 }
 
 void StreamReaders::tick() {

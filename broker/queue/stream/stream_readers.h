@@ -35,6 +35,7 @@ class StreamReaders {
     Ordinal next;
     bool unsaved = false;
     Seniority reset_at{};  // acknowledgements of older consumers are ignored
+    OffsetKind kind = OffsetKind::requested;
   };
 
  public:

@@ -29,8 +29,14 @@ struct StreamReading {
   std::vector<std::string> filters;
   bool match_unfiltered = false;  // and those without any
 
+  // Feature level 6: it is tracked only because it has a tag, and has not asked for that.
+  bool is_automatic = false;
+
   bool operator==(const StreamReading&) const = default;
 };
+
+// Decides whose place a new stored offset may take. See StreamBook.
+enum class OffsetKind : std::uint8_t { below_level_6 = 0, requested = 1, automatic = 2 };
 
 // Where the next of a stream's tracked consumers of that tag begins. No tag: of those that take
 // turns.

@@ -122,6 +122,26 @@ bool records_resets(const QueueEntry& entry) {
   });
 }
 
+void put_offset_kinds(const QueueEntry& entry, proto::EntryHeader& header) {
+  if (std::ranges::all_of(entry.read_through, [](const queue::ReadFact& read) {
+        return read.kind == queue::OffsetKind::below_level_6;
+      }))
+    return;
+  for (const queue::ReadFact& read : entry.read_through)
+    header.add_read_kind(std::to_underlying(read.kind));
+}
+
+// False: malformed.
+bool get_offset_kinds(const proto::EntryHeader& h, std::vector<queue::ReadFact>& reads) {
+  if (!h.read_kind().empty() && h.read_kind_size() != h.read_queue_size()) return false;
+  for (int i = 0; queue::ReadFact & read : reads) {
+    const std::uint32_t kind = h.read_kind().empty() ? 0 : h.read_kind(i++);
+    if (kind > std::to_underlying(queue::OffsetKind::automatic)) return false;
+    read.kind = static_cast<queue::OffsetKind>(kind);
+  }
+  return true;
+}
+
 void put_own(const QueueEntry& entry, proto::EntryHeader& header) {
   const bool has_changes = !only_raises_marks(entry);
   for (const queue::MarkFact& mark : entry.marks) {
@@ -185,6 +205,7 @@ void put_own(const QueueEntry& entry, proto::EntryHeader& header) {
     header.add_reset_term(read.reset_at.term.value);
     header.add_reset_counter(read.reset_at.counter);
   }
+  put_offset_kinds(entry, header);
   for (const queue::UseFact& use : entry.uses) {
     header.add_use_queue(use.queue.value);
     header.add_use_unused_since(use.unused_since.value);
@@ -366,6 +387,7 @@ std::optional<const char*> get_own(const proto::EntryHeader& h, QueueEntry& out)
                              queue::DeadLetterNumber(number.add(h.dead_done_number(i)))});
   for (int i = 0; i < h.read_queue_size(); ++i)
     out.read_through.push_back({QueueId(h.read_queue(i)), h.read_tag(i), Ordinal(h.read_next(i))});
+  if (!get_offset_kinds(h, out.read_through)) return "kinds of offsets";
   for (std::uint32_t reset : h.read_reset()) {
     if (reset >= out.read_through.size()) return "resets";
     out.read_through[reset].reset = true;

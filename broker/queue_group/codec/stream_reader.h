@@ -92,12 +92,15 @@ class Reader : public ByteReader {
     queue::StreamReading r;
     r.from = static_cast<queue::StreamPoint>(u8());
     r.at = varint();
-    r.tracked = boolean();
+    const std::uint8_t tracking = u8();
+    r.tracked = tracking > 0;
+    r.is_automatic = tracking == 2;
     std::uint64_t n = count();
     for (std::uint64_t i = 0; i < n && ok(); ++i)
       r.filters.emplace_back(string());
     r.match_unfiltered = boolean();
-    if (r.from > queue::StreamPoint::time) (void)raw(remaining() + 1);  // marks it as bad
+    if (r.from > queue::StreamPoint::time || tracking > 2)
+      (void)raw(remaining() + 1);  // marks it as bad
     return r;
   }
   queue::StreamClaim stream_claim() {

@@ -90,7 +90,7 @@ class Writer : public ByteWriter {
   void reading(const queue::StreamReading& r) {
     u8(static_cast<std::uint8_t>(r.from));
     varint(r.at);
-    boolean(r.tracked);
+    u8(r.is_automatic ? 2 : static_cast<std::uint8_t>(r.tracked));
     varint(r.filters.size());
     for (const std::string& filter : r.filters)
       string(filter);

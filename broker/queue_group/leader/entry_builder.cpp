@@ -10,6 +10,7 @@
 #include "broker/catalog/level_6.h"
 #include "broker/catalog/topics/write_locks.h"
 #include "broker/catalog/vhost_key.h"
+#include "broker/queue/stream/stream_reading.h"
 #include "broker/queue_group/codec/compression.h"
 
 namespace warren::queue_group {
@@ -97,6 +98,9 @@ void EntryBuilder::add(queue::Needs& needs) {
   QueueEntry& entry = next_.entry;
   move_all(needs.untouches, untouches_);
   move_all(needs.drops, entry.drops);
+  for (queue::ReadFact& read : needs.reads)
+    if (!reconciler_.snapshot().allows(catalog::level_6))
+      read.kind = queue::OffsetKind::below_level_6;
   move_all(needs.reads, entry.read_through);
   move_all(needs.uses, entry.uses);
   move_all(needs.consumed, entry.consumed);

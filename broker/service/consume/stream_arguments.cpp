@@ -119,6 +119,7 @@ Result<StreamReading> stream_reading(const amqp::FieldTable& table, const Stream
   auto tracking = flag(table, "x-stream-automatic-offset-tracking", asker.resource);
   if (!tracking) return std::unexpected(tracking.error());
   reading.tracked = asker.shared || (asker.named && tracking->value_or(offset == nullptr));
+  reading.is_automatic = reading.tracked && !asker.shared && !tracking->has_value();
   return reading;
 }
 

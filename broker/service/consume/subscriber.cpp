@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/level_6.h"
 #include "broker/catalog/policy/effective_policy.h"
 #include "broker/catalog/policy/order_argument.h"
 #include "broker/catalog/policy/queue_settings.h"
@@ -192,6 +193,7 @@ Result<queue::Consumer> Subscriber::request_of(const Subscription& wanted,
       wanted.arguments, {resource, !wanted.link && is_chosen_tag(wanted.tag),
                          catalog::is_single_active(queue.arguments), runtime::wall_ms_now()});
   if (!reading) return std::unexpected(reading.error());
+  reading->is_automatic &= client_.context().catalog().allows(catalog::level_6);
   asked.reading = *std::move(reading);
   asked.exclusive = false;  // a stream excludes no consumer
   asked.no_ack = false;     // the Deliverer acknowledges for a link that does not

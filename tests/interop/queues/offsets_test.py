@@ -164,3 +164,18 @@ def test_wrong_questions_are_refused(cluster, declare):
     queue = f"offsets-{uuid.uuid4().hex[:8]}"
     channel.queue_declare(queue, durable=True)
     assert put(cluster, queue, "first")[0] == 400
+
+
+def test_consumers_that_ask_for_no_offset_displace_none(cluster, connect, declare):
+    channel, stream = declare()
+    publish(channel, stream, 2)
+    reader = Reader(connect(1), stream)
+    reader.read(2)
+    reader.leave()
+    crowd = connect(1).channel()
+    crowd.basic_qos(prefetch_count=1)
+    tags = ["automatic", *(f"instance-{uuid.uuid4()}" for _ in range(4100))]
+    for tag in tags:
+        crowd.basic_cancel(crowd.basic_consume(stream, lambda *_: None, consumer_tag=tag))
+    put(cluster, stream, 0, "barrier")
+    assert offsets(cluster, stream).keys() >= {"billing", "automatic", tags[-1]}

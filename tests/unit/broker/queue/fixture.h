@@ -122,8 +122,9 @@ class World {
       machine.drop(queue, reason, messages, effects);
     for (const auto& [queue, messages] : needs.returns)
       machine.settle(queue, SettleKind::requeue_nack, messages, effects);
-    for (const auto& [queue, tag, next, reset, reset_at] : needs.reads)
-      machine.read_through(queue, tag, next, reset, reset_at);
+    for (const auto& [queue, tag, next, reset, reset_at, kind] : needs.reads)
+      if (machine.streams().admit_offset(queue, tag, kind))
+        machine.read_through(queue, tag, next, reset, reset_at);
     for (const auto& [queue, unused_since] : needs.uses)
       machine.note_use(queue, unused_since);
     for (auto [session, queue] : needs.untouches)

@@ -106,5 +106,42 @@ TEST(StreamBook, ComesBackAsItWas) {
   }
 }
 
+void store_offsets(StreamBook& book, const std::string& prefix, std::size_t count,
+                   OffsetKind kind) {
+  for (std::size_t i = 0; i < count; ++i)
+    if (const std::string tag = prefix + std::to_string(i); book.admit(tag, kind))
+      book.read_through(tag, Ordinal(1));
+}
+
+TEST(StreamBook, AnOffsetThatNobodyAskedForDisplacesOnlyAProvisionalOne) {
+  StreamBook book;
+  store_offsets(book, "early", StreamBook::most_readers, OffsetKind::automatic);
+  store_offsets(book, "asked", 1, OffsetKind::requested);
+  store_offsets(book, "changed", 1, OffsetKind::automatic);
+  store_offsets(book, "changed", 1, OffsetKind::requested);
+  store_offsets(book, "late", StreamBook::most_readers + 1, OffsetKind::automatic);
+  for (const char* tag : {"early0", "asked0", "changed0", "late1"})
+    EXPECT_TRUE(book.read_through(tag)) << tag;
+  EXPECT_FALSE(book.read_through("late0"));
+
+  ByteWriter out;
+  book.encode(out);
+  book.encode_provisional(out);
+  ByteReader in(out.str());
+  StreamBook copy;
+  ASSERT_TRUE(copy.decode(in));
+  copy.decode_provisional(in);
+  EXPECT_EQ(copy.provisional_offsets(), StreamBook::most_readers);
+}
+
+TEST(StreamBook, AtTheLimitOnlyARequestedOffsetIsAdmitted) {
+  StreamBook book;
+  store_offsets(book, "asked", StreamBook::max_offsets, OffsetKind::requested);
+  EXPECT_FALSE(book.admit("other", OffsetKind::automatic));
+  store_offsets(book, "new", 1, OffsetKind::requested);
+  EXPECT_FALSE(book.read_through("asked0"));
+  EXPECT_EQ(book.readers(), StreamBook::max_offsets);
+}
+
 }  // namespace
 }  // namespace warren::queue

@@ -89,6 +89,8 @@ TEST(StreamArguments, WhatIsNoFilterIsRefused) {
 
 TEST(StreamArguments, ANamedReaderThatAsksForNoOffsetIsTracked) {
   EXPECT_TRUE(read({}, true)->tracked);
+  EXPECT_TRUE(read({}, true)->is_automatic);
+  EXPECT_FALSE(read({{"x-stream-automatic-offset-tracking", true}}, true)->is_automatic);
   EXPECT_FALSE(read({}, false)->tracked) << "nobody will come again under a name that we made";
   EXPECT_FALSE(read({{"x-stream-offset", "next"}}, true)->tracked);
 }
