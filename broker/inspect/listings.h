@@ -24,14 +24,13 @@ struct Argument {
 };
 using Arguments = std::vector<Argument>;
 
-// A field that the asking node fills in. It does not travel, so older nodes read the rest.
+// A field that the asking node fills in. It does not travel.
 template <typename T>
 struct Unsent {
   T unsent{};
 };
 
-// A row's `more` is newer than the first release. It says so by `is_later`, and travels only
-// between nodes that know it (row_codec.h). Of a released node's rows it stays empty.
+// A row's `more` says by `is_later` that Form::released omits it (row_codec.h).
 struct MoreOfQueue {
   static constexpr bool is_later = true;
   std::string vhost;  // of a sum of queues

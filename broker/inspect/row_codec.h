@@ -1,14 +1,20 @@
-// Rows of listings as octets, for their way from node to node: every field in the order of its
-// struct, by reflection. Both ends run the same protocol version (proto/cluster.proto, Inspect), so
-// rows carry no field names. Pure: any thread.
+// Encodes the rows of listings for their way from node to node: every field in the order of its
+// struct, by reflection, and without names. Pure: any thread.
+//
+// To add a field, append it to its struct. If release 0.5.0 has that struct, also give it
+// `static constexpr std::size_t positional_fields`, the number of fields that it had then. Never
+// remove, reorder or retype a field.
 #pragma once
 
 #include <algorithm>
 #include <boost/pfr.hpp>
+#include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "broker/base/codec.h"
@@ -16,8 +22,14 @@
 
 namespace warren::inspect {
 
-// Whether the fields travel that are newer than the first release.
-enum class Form : std::uint8_t { released, full };
+enum class Form : std::uint8_t {
+  // The positional forms, which are used below feature level 6. Their structs cannot grow.
+  released,  // without the structs that have `is_later`
+  full,
+  // Each struct begins with its length. A reader ignores the fields that it does not know, and
+  // leaves the missing ones at their defaults.
+  sized,
+};
 
 namespace row_codec {
 
@@ -38,6 +50,21 @@ template <typename T>
 constexpr bool is_later = requires { T::is_later; };
 
 template <typename T>
+constexpr bool has_field(std::size_t index, Form form) {
+  if (form == Form::released && is_later<T>) return false;
+  if constexpr (requires { T::positional_fields; })
+    return form == Form::sized || index < T::positional_fields;
+  return true;
+}
+
+// Inserts the length of what has been written since `start`, which moves only those bytes.
+inline void insert_length(ByteWriter& out, std::size_t start) {
+  ByteWriter length;
+  length.varint(out.size() - start);
+  out = ByteWriter(std::move(out.take().insert(start, length.str())));
+}
+
+template <typename T>
 void put(ByteWriter& out, const T& value, Form form) {
   if constexpr (std::is_same_v<T, std::string>) {
     out.string(value);
@@ -53,8 +80,11 @@ void put(ByteWriter& out, const T& value, Form form) {
     for (const auto& item : value)
       put(out, item, form);
   } else if constexpr (!requires { value.unsent; }) {
-    if (form == Form::released && is_later<T>) return;
-    boost::pfr::for_each_field(value, [&](const auto& field) { put(out, field, form); });
+    const std::size_t start = out.size();
+    boost::pfr::for_each_field(value, [&](const auto& field, std::size_t index) {
+      if (has_field<T>(index, form)) put(out, field, form);
+    });
+    if (form == Form::sized) insert_length(out, start);
   }
 }
 
@@ -73,37 +103,46 @@ void get(ByteReader& in, T& value, Form form) {
     for (std::uint64_t left = in.varint(); left != 0 && in.ok(); --left)
       get(in, value.emplace_back(), form);
   } else if constexpr (!requires { value.unsent; }) {
-    if (form == Form::released && is_later<T>) return;
-    boost::pfr::for_each_field(value, [&](auto& field) { get(in, field, form); });
+    if (form == Form::sized) {
+      ByteReader fields(in.string());
+      boost::pfr::for_each_field(value, [&](auto& field) {
+        if (!fields.at_end()) get(fields, field, form);
+      });
+      if (!fields.ok()) in = fields;
+    } else {
+      boost::pfr::for_each_field(value, [&](auto& field, std::size_t index) {
+        if (has_field<T>(index, form)) get(in, field, form);
+      });
+    }
   }
 }
 
 }  // namespace row_codec
 
-// The rows' `extension` fields follow all rows, but only if one of them is set. Older nodes cannot
-// read that, so it is only for values that cannot exist at their feature level.
+// In the positional forms, the rows' `extension` fields follow all rows, but only if one is set.
 template <typename Row>
-std::string encode_rows(const std::vector<Row>& rows, Form form = Form::released) {
+std::string encode_rows(const std::vector<Row>& rows, Form form) {
   ByteWriter out;
   row_codec::put(out, rows, form);
-  if constexpr (requires(Row row) { row.extension.unsent; }) {
-    if (std::ranges::any_of(rows, [](const Row& row) { return row.extension.unsent.has_value(); }))
+  if constexpr (requires { &Row::extension; }) {
+    const auto is_extended = [](const Row& row) { return row.extension.has_value(); };
+    if (form != Form::sized && std::ranges::any_of(rows, is_extended))
       for (const Row& row : rows)
-        row_codec::put(out, row.extension.unsent, form);
+        row_codec::put(out, row.extension, form);
   }
   return out.take();
 }
 
 // Malformed octets: no rows.
 template <typename Row>
-std::vector<Row> decode_rows(std::string_view octets, Form form = Form::released) {
+std::vector<Row> decode_rows(std::string_view octets, Form form) {
   ByteReader in(octets);
   std::vector<Row> rows;
   row_codec::get(in, rows, form);
-  if constexpr (requires(Row row) { row.extension.unsent; }) {
-    if (!in.at_end())
+  if constexpr (requires { &Row::extension; }) {
+    if (form != Form::sized && !in.at_end())
       for (Row& row : rows)
-        row_codec::get(in, row.extension.unsent, form);
+        row_codec::get(in, row.extension, form);
   }
   if (!in.ok() || !in.at_end()) rows.clear();
   return rows;

@@ -1,5 +1,4 @@
-// The rows about the ages of messages and the activity of consumers. They have queries of their
-// own, because released nodes cannot read longer rows. Pure values: any thread.
+// The rows about the ages of messages and the activity of consumers. Pure values: any thread.
 #pragma once
 
 #include <cstdint>

@@ -2,6 +2,7 @@
 // thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -75,13 +76,14 @@ struct LogState {
   std::vector<LogOffset> offsets;  // see LogDetail for these three
   std::vector<Publisher> writers;
   std::vector<LogGroup> groups;
-  Unsent<std::optional<CommittedBounds>> extension{};  // see encode_rows()
-  // The asking node adds the rest.
+  // The asking node adds the next four.
   std::string vhost, queue;
   std::uint64_t behind_at = 0;  // the lag from which a consumer counts as behind; 0: never
   std::vector<LogReader> readers;
+  static constexpr std::size_t positional_fields = 15;
+  std::optional<CommittedBounds> extension = {};  // see encode_rows()
 
-  CommittedBounds committed() const { return extension.unsent.value_or(CommittedBounds{end, end}); }
+  CommittedBounds committed() const { return extension.value_or(CommittedBounds{end, end}); }
   // The committed records from `next` on that the stream still has. Gaps before the last of them
   // count as records.
   std::uint64_t lag_from(std::uint64_t next) const;

@@ -41,12 +41,12 @@ void ClientListings::collect(const Scope& scope, Done<Consumer> done) {
                done = std::move(done)](std::vector<Consumer> rows) mutable {
     if (!queue.empty()) std::erase_if(rows, [&](const auto& row) { return row.queue != queue; });
     if (!catalog || !await_leaders(*catalog, rows)) return done(std::move(rows));
-    gather_.rows<ActiveConsumer>(legacy::active_consumers,
-                                 [done = std::move(done), rows = std::move(rows)](
-                                     const std::vector<ActiveConsumer>& active) mutable {
-                                   mark_active(rows, {active.begin(), active.end()});
-                                   done(std::move(rows));
-                                 });
+    gather_.counts<ActiveConsumer>(query_of(QueryKind::active_consumers, {}),
+                                   [done = std::move(done), rows = std::move(rows)](
+                                       const std::vector<ActiveConsumer>& active) mutable {
+                                     mark_active(rows, {active.begin(), active.end()});
+                                     done(std::move(rows));
+                                   });
   };
   gather_clients<Consumer>(scope, query, legacy::consumers, std::move(tell));
 }
@@ -70,10 +70,11 @@ void ClientListings::has_subscriptions(const catalog::QueueInfo& stream, warren:
 void ClientListings::close_connection(const std::string& name, const std::string& reason,
                                       std::function<void(bool)> done, OnUnanswered on_unanswered) {
   auto report = [done = std::move(done)](const std::vector<std::string>& answers) {
-    done(std::ranges::find(answers, legacy::closed) != answers.end());
+    done(!answers.empty());
   };
-  gather_.answers(legacy::close_connection(name, reason), std::move(report),
-                  std::move(on_unanswered));
+  gather_.counts<std::string>(
+      {.asked = std::to_underlying(QueryKind::close_connection), .name = name, .reason = reason},
+      std::move(report), std::move(on_unanswered));
 }
 
 // Released nodes close one connection at a time.

@@ -9,7 +9,6 @@
 #include "broker/inspect/node/lane_rows.h"
 #include "broker/inspect/node/log/log_states.h"
 #include "broker/inspect/node/size_walk.h"
-#include "broker/inspect/row_codec.h"
 #include "broker/runtime/post_to_all.h"
 #include "broker/service/client.h"
 #include "broker/service/stats/traffic.h"
@@ -29,11 +28,6 @@ struct CountRound {
   std::mutex mutex{};
   std::vector<std::string> parts{};
 };
-
-template <typename Row>
-std::string encoded(const std::vector<Row>& rows) {
-  return inspect::encode_rows(rows, inspect::Form::full);
-}
 
 const queue::QueueRecord* record_of(cluster::Lane& lane, const catalog::QueueInfo& queue) {
   queue_group::QueueReplica* replica = lane.queues().find(queue.group);
@@ -74,6 +68,10 @@ class Share : public std::enable_shared_from_this<Share> {
   std::vector<FlowRow> flows() const;
   std::vector<ActivityRow> activity() const;
 
+  template <typename Row>
+  std::string encoded(const std::vector<Row>& rows) const {
+    return round_->query.encode(rows);
+  }
   QueryKind asked() const { return static_cast<QueryKind>(round_->query.asked); }
   const inspect::Sampling& sampling() const { return round_->query.sampling; }
   bool wants(const std::string& vhost) const {

@@ -1,54 +1,35 @@
-// The queries that are named by a text, with rows in Form::released. They are the only ones that
-// released nodes send or understand, so neither their names nor their rows may change. New queries
-// belong in queries.h. Any thread.
+// The queries that are named by a text, with rows in Form::released. Released nodes know some
+// queries only in this form, so neither the texts nor their rows may change. From feature level 6,
+// no node sends them. Any thread.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
-#include "broker/base/ids.h"
 #include "broker/cluster/lane/lanes.h"
+#include "broker/inspect/node/queries.h"
 #include "broker/inspect/node/query_sources.h"
 
 namespace warren::inspect::legacy {
 
 inline constexpr std::uint32_t version = 3;  // InspectRequest.version
 
-// Each comment names the rows of the answer.
-inline constexpr char tallies[] = "tallies";                    // QueueStats
-inline constexpr char active_consumers[] = "active_consumers";  // ActiveConsumer
-inline constexpr char groups[] = "groups";                      // Group
-inline constexpr char digests[] = "digests";                    // GroupDigest
-inline constexpr char usage[] = "usage";                        // UsageRow
-inline constexpr char leaving[] = "leaving";                    // LeavingRow
-inline constexpr char node[] = "node";                          // Node
-inline constexpr char connections[] = "connections";            // Connection
-inline constexpr char channels[] = "channels";                  // Channel
-inline constexpr char consumers[] = "consumers";                // Consumer
+// For nodes that know no Query at all. Each comment names the rows of the answer.
+inline constexpr char tallies[] = "tallies";          // QueueStats
+inline constexpr char node[] = "node";                // Node
+inline constexpr char connections[] = "connections";  // Connection
+inline constexpr char channels[] = "channels";        // Channel
+inline constexpr char consumers[] = "consumers";      // Consumer
 
-// Answered with Publisher rows.
-std::string publishers_of(QueueId queue);
-// Answered with `closed` by the node that has the connection, and with nothing by the others.
-std::string close_connection(std::string_view name, std::string_view reason);
-inline constexpr char closed[] = "closed";
-
-// A node's share of one limit: metrics::UsageCount.
-struct UsageRow {
-  NodeId node;
-  std::uint8_t what = 0;
-  std::string owner;
-  std::uint64_t count = 0;
-};
-
-struct LeavingRow {
-  std::string kind;  // `leaving`; Warren 0.1.0 does not know the query, and answers with consumers
-  NodeId node;
-  std::uint8_t how = 0;  // a cluster::Leaving
-};
+// Returns nothing if release 0.5.0 knows the query as a Query.
+std::optional<std::string> text_of(const Query& query);
+// Converts a node's reply to encoded rows.
+std::string rows_of_reply(std::string reply);
 
 // An unknown query is answered like `consumers`, as released nodes do.
-void answer(const QuerySources& sources, const cluster::Lanes& lanes, std::string_view query,
+void answer(const QuerySources& sources, const cluster::Lanes& lanes, std::string_view text,
             const QueryDone& done);
 
 }  // namespace warren::inspect::legacy

@@ -127,15 +127,15 @@ void NodeInspector::collect_leaving(std::function<void(std::map<NodeId, cluster:
   std::map<NodeId, cluster::Leaving> nodes;
   for (NodeId node : wire_.reachable_nodes())
     if (node != self_id()) nodes.emplace(node, cluster::Leaving::no);
-  gather_.answers(legacy::leaving, [nodes = std::move(nodes), done = std::move(done)](
-                                       const std::vector<std::string>& answers) mutable {
-    for (const std::string& answer : answers)
-      for (const auto& row : inspect::decode_rows<legacy::LeavingRow>(answer))
-        if (const auto node = nodes.find(row.node);
-            row.kind == legacy::leaving && node != nodes.end())
-          node->second = static_cast<cluster::Leaving>(row.how);
-    done(std::move(nodes));
-  });
+  gather_.counts<LeavingRow>(query_of(QueryKind::leaving, {}),
+                             [nodes = std::move(nodes),
+                              done = std::move(done)](const std::vector<LeavingRow>& rows) mutable {
+                               for (const LeavingRow& row : rows)
+                                 if (const auto node = nodes.find(row.node);
+                                     row.kind == LeavingRow::own_kind && node != nodes.end())
+                                   node->second = static_cast<cluster::Leaving>(row.how);
+                               done(std::move(nodes));
+                             });
 }
 
 void NodeInspector::publishers(const std::string& vhost, const std::string& queue,
@@ -143,19 +143,13 @@ void NodeInspector::publishers(const std::string& vhost, const std::string& queu
   const auto catalog = status_.catalog();
   const catalog::QueueInfo* info = catalog ? catalog->queue(vhost, queue) : nullptr;
   if (info == nullptr) return done({});
-  auto shared = std::make_shared<decltype(done)>(std::move(done));
-  gather_.answers(legacy::publishers_of(info->id),
-                  [shared](const std::vector<std::string>& answers) {
-                    inspect::Publishers found;
-                    found.queue_exists = true;
-                    for (const std::string& answer : answers)
-                      for (auto& row : inspect::decode_rows<inspect::Publisher>(answer))
-                        if (row.publisher.empty())
-                          found.leader_answered = true;
-                        else
-                          found.rows.push_back(std::move(row));
-                    (*shared)(std::move(found));
-                  });
+  gather_.counts<inspect::Publisher>(
+      {.asked = std::to_underlying(QueryKind::publishers), .queues = {info->id}},
+      [done = std::move(done)](std::vector<inspect::Publisher> rows) mutable {
+        const auto is_leaders_mark = [](const auto& row) { return row.publisher.empty(); };
+        const bool leader_answered = std::erase_if(rows, is_leaders_mark) > 0;
+        done({.queue_exists = true, .leader_answered = leader_answered, .rows = std::move(rows)});
+      });
 }
 
 void NodeInspector::reset(metrics::Resettable what, const std::string& node,
@@ -184,10 +178,10 @@ void NodeInspector::restart_link(const std::string& vhost, const std::string& id
 void NodeInspector::ask_usage() {
   const auto catalog = status_.catalog();
   if (!catalog || !catalog->has_limits()) return;
-  gather_.rows<legacy::UsageRow>(
-      legacy::usage, [this, own = self_id()](const std::vector<legacy::UsageRow>& rows) {
+  gather_.counts<UsageRow>(
+      query_of(QueryKind::usage, {}), [this, own = self_id()](const std::vector<UsageRow>& rows) {
         std::vector<metrics::UsageCount> others;
-        for (const legacy::UsageRow& row : rows)
+        for (const UsageRow& row : rows)
           if (row.node != own)
             others.push_back({static_cast<metrics::Used>(row.what), row.owner, row.count});
         if (const auto front_end = health_.front_end())
@@ -402,7 +396,8 @@ void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::
     index_.tend(status_.catalog(), worker_.now());  // the alarm watch calls this regularly
     done(all_nodes(running));
   };
-  if (!scope.sampling) return gather_.rows<inspect::Node>(legacy::node, std::move(tell));
+  if (!scope.sampling)
+    return gather_.counts<inspect::Node>(query_of(QueryKind::node_summary, {}), std::move(tell));
   auto add_activity = [this, scope,
                        tell = std::move(tell)](std::vector<inspect::Node> running) mutable {
     gather_.counts<ActivityRow>(
@@ -435,26 +430,27 @@ void NodeInspector::check_security(inspect::Done<inspect::SecurityReport> done) 
 
 void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::Group> done) {
   auto shared = std::make_shared<inspect::Done<inspect::Group>>(std::move(done));
-  gather_.rows<inspect::Group>(legacy::groups, [shared](std::vector<inspect::Group> views) {
-    // Keep one row for each group: the most complete view from the newest term.
-    std::map<GroupId, inspect::Group> best;
-    for (inspect::Group& view : views) {
-      auto [it, is_new] = best.try_emplace(view.id, view);
-      auto rank = [](const inspect::Group& g) {
-        const bool leads = std::ranges::any_of(g.members, &inspect::GroupMember::online);
-        return std::tuple(leads, g.term, g.commit);
-      };
-      if (!is_new && rank(view) > rank(it->second)) it->second = std::move(view);
-    }
-    std::vector<inspect::Group> rows;
-    for (auto& [id, group] : best)
-      rows.push_back(std::move(group));
-    (*shared)(std::move(rows));
-  });
+  gather_.counts<inspect::Group>(
+      query_of(QueryKind::groups, {}), [shared](std::vector<inspect::Group> views) {
+        // Keep one row for each group: the most complete view from the newest term.
+        std::map<GroupId, inspect::Group> best;
+        for (inspect::Group& view : views) {
+          auto [it, is_new] = best.try_emplace(view.id, view);
+          auto rank = [](const inspect::Group& g) {
+            const bool leads = std::ranges::any_of(g.members, &inspect::GroupMember::online);
+            return std::tuple(leads, g.term, g.commit);
+          };
+          if (!is_new && rank(view) > rank(it->second)) it->second = std::move(view);
+        }
+        std::vector<inspect::Group> rows;
+        for (auto& [id, group] : best)
+          rows.push_back(std::move(group));
+        (*shared)(std::move(rows));
+      });
 }
 
 void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::GroupDigest> done) {
-  gather_.rows(legacy::digests, std::move(done));
+  gather_.counts(query_of(QueryKind::digests, {}), std::move(done));
 }
 
 // Every replica reports an election. The earliest report is closest to the event.

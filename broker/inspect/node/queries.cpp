@@ -7,14 +7,23 @@
 
 namespace warren {
 
-std::string Query::text() const {
-  return auth::base64_encode(inspect::encode_rows(std::vector{*this}));
+// In the positional form, `forecasts` travel in `name`.
+std::string Query::text(inspect::Form in_form) const {
+  std::vector rows{*this};
+  if (in_form != inspect::Form::sized && static_cast<QueryKind>(asked) == QueryKind::forecasts)
+    rows.front().name = inspect::encode_rows(forecasts, in_form);
+  return auth::base64_encode(inspect::encode_rows(rows, in_form));
 }
 
-std::optional<Query> Query::of(std::string_view text) {
-  auto rows = inspect::decode_rows<Query>(auth::base64_decode(text).value_or(""));
+std::optional<Query> Query::of(std::string_view text, inspect::Form in_form) {
+  auto rows = inspect::decode_rows<Query>(auth::base64_decode(text).value_or(""), in_form);
   if (rows.size() != 1) return std::nullopt;
-  return std::move(rows.front());
+  Query& query = rows.front();
+  query.form = {in_form};
+  if (in_form != inspect::Form::sized &&
+      static_cast<QueryKind>(query.asked) == QueryKind::forecasts)
+    query.forecasts = inspect::decode_rows<QueuesWithLimits>(query.name, in_form);
+  return std::move(query);
 }
 
 Query query_of(QueryKind asked, const inspect::Scope& scope) {

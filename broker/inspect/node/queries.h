@@ -1,7 +1,8 @@
-// The counter queries that nodes send each other, and the rows of their answers. A node of a
-// released version knows only legacy_queries.h and returns empty answers. Pure values: any thread.
+// The queries that nodes send each other, and the rows of their answers. Queries and rows can gain
+// fields (row_codec.h), so add no kind merely to carry one. Pure values: any thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,11 +10,15 @@
 #include <vector>
 
 #include "broker/inspect/listings.h"
+#include "broker/inspect/row_codec.h"
 #include "broker/inspect/scope.h"
+#include "broker/queue/limits/limit_forecast.h"
 
 namespace warren {
 
+// The values of InspectRequest.version.
 inline constexpr std::uint32_t counts_version = 6;  // rows in inspect::Form::full
+inline constexpr std::uint32_t sized_version = 7;   // rows in inspect::Form::sized
 
 enum class QueryKind : std::uint8_t {
   queues,            // QueueStats
@@ -54,6 +59,21 @@ enum class QueryKind : std::uint8_t {
 
   links,         // inspect::FederationLink, of the links that the node owns
   restart_link,  // the id in `name`, if such a link is defined
+
+  // Below feature level 6, the following are sent as texts: see legacy_queries.h.
+  active_consumers,  // ActiveConsumer
+  groups,            // inspect::Group
+  digests,           // inspect::GroupDigest
+  usage,             // UsageRow
+  leaving,           // LeavingRow
+  node_summary,      // inspect::Node, without `more`
+  publishers,        // inspect::Publisher, of the first of `queues`
+  close_connection,  // one text from the node that had the connection `name`
+};
+
+struct QueuesWithLimits {
+  queue::NewLimits limits;
+  std::vector<QueueId> queues;
 };
 
 struct Query {
@@ -62,14 +82,23 @@ struct Query {
   std::string vhost;            // empty: all
   std::vector<QueueId> queues;  // none: all
   std::string name;             // of close_for_a_user: the user; of amqp10: Scope::sessions_of
-  std::string reason;           // of close_for_a_user
+  std::string reason;           // for closing connections
   std::uint8_t measure = 0;     // of queue_sizes: an inspect::Measure; of log_states: a LogDetail
   std::uint8_t resettable = 0;  // of reset: a metrics::Resettable
   std::string node;             // the node to reset, drain or revive; empty: all
+  static constexpr std::size_t positional_fields = 9;
+  inspect::Unsent<inspect::Form> form = {};      // in which it arrived, and is answered
+  std::vector<QueuesWithLimits> forecasts = {};  // of forecasts
 
   // Encodes the query for InspectRequest.kind, which must be text.
-  std::string text() const;
-  static std::optional<Query> of(std::string_view text);
+  std::string text(inspect::Form in_form) const;
+  static std::optional<Query> of(std::string_view text, inspect::Form in_form);
+
+  // Encodes a part of the answer.
+  template <typename Row>
+  std::string encode(const std::vector<Row>& rows) const {
+    return inspect::encode_rows(rows, form.unsent);
+  }
 };
 
 Query query_of(QueryKind asked, const inspect::Scope& scope);
@@ -91,6 +120,21 @@ struct FlowRow {
   std::string vhost, exchange;
   metrics::Reading<metrics::Flow> flow;
   metrics::Reading<metrics::ByteDirection> bytes;
+};
+
+// A node's share of one limit: metrics::UsageCount.
+struct UsageRow {
+  NodeId node;
+  std::uint8_t what = 0;
+  std::string owner;
+  std::uint64_t count = 0;
+};
+
+struct LeavingRow {
+  static constexpr std::string_view own_kind = "leaving";
+  std::string kind;  // Warren 0.1.0 does not know the query, and answers with consumers
+  NodeId node;
+  std::uint8_t how = 0;  // a cluster::Leaving
 };
 
 // The activity of one reactor.

@@ -9,6 +9,7 @@
 
 #include "broker/inspect/inspector.h"
 #include "broker/inspect/node/ages/age_queries.h"
+#include "broker/inspect/node/basic_queries.h"
 #include "broker/inspect/node/client_rows.h"
 #include "broker/inspect/node/count_rows.h"
 #include "broker/inspect/node/forecast/limit_forecasts.h"
@@ -80,8 +81,9 @@ void QueryServer::start(peers::Wire& wire, const cluster::Lanes& lanes) {
         };
         if (request.version() == legacy::version)
           return legacy::answer(sources_, lanes, request.kind(), done);
-        const std::optional<Query> query =
-            request.version() == counts_version ? Query::of(request.kind()) : std::nullopt;
+        std::optional<Query> query;
+        if (request.version() == sized_version) query = Query::of(request.kind(), Form::sized);
+        if (request.version() == counts_version) query = Query::of(request.kind(), Form::full);
         if (!query) return respond({});
         answer(lanes, wire, *query, done);
       });
@@ -90,10 +92,15 @@ void QueryServer::start(peers::Wire& wire, const cluster::Lanes& lanes) {
 void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, const Query& query,
                          const QueryDone& done) {
   const std::string& node = sources_.node_name;
-  const auto respond = [done, node](std::vector<std::string> parts) {
+  const Form form = query.form.unsent;
+  const auto respond = [done, node, form](std::vector<std::string> parts) {
     std::vector<Answer> answers;
     answers.push_back({node, std::move(parts)});
-    done(encode_rows(answers));
+    done(encode_rows(answers, form));
+  };
+  const auto respond_part = [respond](std::string part) { respond({std::move(part)}); };
+  const auto respond_rows = [respond, form](const auto& rows) {
+    respond({encode_rows(rows, form)});
   };
   const auto asked = static_cast<QueryKind>(query.asked);
   const auto front_end = sources_.health.front_end();
@@ -102,53 +109,49 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
   if (asked <= QueryKind::activity || asked == QueryKind::log_states) {
     count_rows(std::move(counters), query, respond);
   } else if (asked == QueryKind::node) {
-    const std::vector rows{sources_.local.detailed_row(query.sampling.resources)};
-    respond({encode_rows(rows, Form::full)});
+    respond_rows(std::vector{sources_.local.detailed_row(query.sampling.resources)});
   } else if (lists_clients(asked)) {
-    list_clients(sources_, asked, listing_request(asked, query), Form::full,
-                 [respond](std::string rows) { respond({std::move(rows)}); });
+    list_clients(sources_, asked, listing_request(asked, query), form, respond_part);
+  } else if (is_basic_query(asked)) {
+    answer_basic_query(sources_, lanes, query, respond_part);
   } else if (asked == QueryKind::close_for_a_user && front_end) {
     front_end->clients.close_by_user(query.name, query.reason, [respond](bool) { respond({}); });
   } else if (asked == QueryKind::reset && (query.node.empty() || query.node == node)) {
     const auto what = static_cast<metrics::Resettable>(query.resettable);
     sources_.local.reset(what);
-    reset_counts(counters, what, [this, what, respond, node] {
+    reset_counts(counters, what, [this, what, respond_rows, node] {
       if (what == metrics::Resettable::statistics && sources_.reset_history)
         sources_.reset_history();
-      respond({encode_rows(std::vector{node})});
+      respond_rows(std::vector{node});
     });
   } else if (asked == QueryKind::security && sources_.check_security) {
-    respond({encode_rows(std::vector{sources_.check_security()})});
+    respond_rows(std::vector{sources_.check_security()});
   } else if (asked == QueryKind::disk_waits && sources_.disk_waits) {
-    respond({encode_rows(std::vector{sources_.disk_waits()})});
+    respond_rows(std::vector{sources_.disk_waits()});
   } else if (asked == QueryKind::auth_outages && sources_.auth_outages) {
-    respond({encode_rows(sources_.auth_outages())});
+    respond_rows(sources_.auth_outages());
   } else if (asked == QueryKind::notices && sources_.notices) {
-    respond({encode_rows(sources_.notices())});
+    respond_rows(sources_.notices());
   } else if (asked == QueryKind::symptoms) {
-    find_symptoms(
-        std::move(counters), query, sources_.local.recent_syncs(),
-        [respond](Symptoms found) { respond({encode_rows(std::vector{std::move(found)})}); });
+    find_symptoms(std::move(counters), query, sources_.local.recent_syncs(),
+                  [respond_rows](Symptoms found) { respond_rows(std::vector{std::move(found)}); });
   } else if (asked == QueryKind::queue_ages || asked == QueryKind::overdue) {
-    answer_age_query(counters, query, sources_.age_limits,
-                     [respond](std::string rows) { respond({std::move(rows)}); });
+    answer_age_query(counters, query, sources_.age_limits, respond_part);
   } else if (asked == QueryKind::forecasts) {
     answer_forecast_query(lanes, query, respond);
   } else if (asked == QueryKind::links && sources_.links != nullptr) {
-    sources_.links->owned_links(
-        query.vhost, [respond](const auto& rows) { respond({encode_rows(rows, Form::full)}); });
+    sources_.links->owned_links(query.vhost, respond_rows);
   } else if (asked == QueryKind::restart_link && sources_.links != nullptr) {
-    sources_.links->restart_link(query.vhost, query.name,
-                                 [respond](const auto& ids) { respond({encode_rows(ids)}); });
+    sources_.links->restart_link(query.vhost, query.name, respond_rows);
   } else if (asked == QueryKind::partitions) {
-    respond({encode_rows(partition_rows(sources_, wire))});
+    respond_rows(partition_rows(sources_, wire));
   } else if (asked == QueryKind::elections) {
-    respond({encode_rows(sources_.status.elections())});
+    respond_rows(sources_.status.elections());
   } else if (asked == QueryKind::alarms) {
-    respond({encode_rows(alarm_rows(sources_))});
+    respond_rows(alarm_rows(sources_));
   } else if ((asked == QueryKind::drain || asked == QueryKind::revive) && query.node == node) {
-    set_drained_(asked == QueryKind::drain, [respond](const Result<void>& result) {
-      respond({encode_rows(std::vector{result ? std::string() : result.error().text})});
+    set_drained_(asked == QueryKind::drain, [respond_rows](const Result<void>& result) {
+      respond_rows(std::vector{result ? std::string() : result.error().text});
     });
   } else {
     respond({});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/catalog/level_6.h"
 #include "broker/inspect/node/legacy_queries.h"
 
 namespace warren {
@@ -105,19 +106,29 @@ void ScatterGather::probe(inspect::Done<NodeId> done) {
                               });
 }
 
-void ScatterGather::answers(const std::string& kind, inspect::Done<std::string> done,
-                            inspect::OnUnanswered on_unanswered) {
-  worker_.post(
-      [this, kind, done = std::move(done), on_unanswered = std::move(on_unanswered)]() mutable {
-        ask(request_of(kind, inspect::legacy::version), timeout, std::move(done),
-            std::move(on_unanswered));
-      });
+void ScatterGather::ask_text(std::string text, std::move_only_function<void(Answers)> done,
+                             inspect::OnUnanswered on_unanswered) {
+  auto join = [done = std::move(done)](std::vector<std::string> replies) mutable {
+    Answers got;
+    for (std::string& reply : replies)
+      got.parts.push_back(inspect::legacy::rows_of_reply(std::move(reply)));
+    done(std::move(got));
+  };
+  worker_.post([this, text = std::move(text), join = std::move(join),
+                on_unanswered = std::move(on_unanswered)]() mutable {
+    ask(request_of(text, inspect::legacy::version), timeout, std::move(join),
+        std::move(on_unanswered));
+  });
 }
 
 void ScatterGather::ask(const Query& query, std::move_only_function<void(Answers)> done,
                         inspect::OnUnanswered on_unanswered) {
   const auto catalog = status_.catalog();
   if (!catalog) return done({});
+  const bool is_sized = catalog->allows(catalog::level_6);
+  if (auto text = is_sized ? std::nullopt : inspect::legacy::text_of(query))
+    return ask_text(*std::move(text), std::move(done), std::move(on_unanswered));
+  const inspect::Form form = is_sized ? inspect::Form::sized : inspect::Form::full;
   const auto asked = static_cast<QueryKind>(query.asked);
   const bool walks = asked == QueryKind::symptoms || asked == QueryKind::overdue ||
                      asked == QueryKind::log_states ||
@@ -129,21 +140,22 @@ void ScatterGather::ask(const Query& query, std::move_only_function<void(Answers
        : forecasts ? forecast_timeout
                    : timeout) +
       Milliseconds(walks || forecasts ? catalog->queue_count() / queues_a_ms : 0);
-  auto join = [done = std::move(done)](const std::vector<std::string>& replies) mutable {
-    Answers got;
+  auto join = [form, done = std::move(done)](const std::vector<std::string>& replies) mutable {
+    Answers got{form};
     for (const std::string& reply : replies) {
       got.some_are_released |= reply.empty();
-      for (Answer& answer : inspect::decode_rows<Answer>(reply)) {
+      for (Answer& answer : inspect::decode_rows<Answer>(reply, form)) {
         got.nodes.insert(std::move(answer.node));
         std::ranges::move(answer.parts, std::back_inserter(got.parts));
       }
     }
     done(std::move(got));
   };
-  worker_.post([this, text = query.text(), time_limit, join = std::move(join),
-                on_unanswered = std::move(on_unanswered)]() mutable {
-    ask(request_of(text, counts_version), time_limit, std::move(join), std::move(on_unanswered));
-  });
+  worker_.post(
+      [this, request = request_of(query.text(form), is_sized ? sized_version : counts_version),
+       time_limit, join = std::move(join), on_unanswered = std::move(on_unanswered)]() mutable {
+        ask(request, time_limit, std::move(join), std::move(on_unanswered));
+      });
 }
 
 }  // namespace warren

@@ -1,6 +1,7 @@
 // ScatterGather: queries every responsive node, including this one, and joins their rows on the
-// worker. It chooses the fallback for nodes of released versions that do not know a query. A node
-// that is silent or does not answer in time is left out. Owned by NodeInspector; any thread.
+// worker. It chooses the form by the feature level, and the fallback for nodes of released versions
+// that do not know a query. A node that is silent or does not answer in time is left out. Owned by
+// NodeInspector; any thread.
 #pragma once
 
 #include <functional>
@@ -31,12 +32,6 @@ class ScatterGather {
   // The members that are connected, but silent.
   std::vector<inspect::SilentNode> silent_nodes() const;
 
-  // Sends a query that every version knows.
-  void answers(const std::string& kind, inspect::Done<std::string> done,
-               inspect::OnUnanswered on_unanswered = nullptr);
-  template <typename Row>
-  void rows(const std::string& kind, inspect::Done<Row> done);
-
   // Released nodes add nothing.
   template <typename Row>
   void counts(const Query& query, inspect::Done<Row> done,
@@ -50,12 +45,13 @@ class ScatterGather {
   void poll(const Query& query,
             std::function<void(std::vector<Row>, std::vector<std::string>)> done) {
     ask(query, [this, done = std::move(done)](const Answers& got) {
-      done(joined<Row>(got.parts, inspect::Form::full), missing_nodes(got));
+      done(joined<Row>(got), missing_nodes(got));
     });
   }
 
  private:
   struct Answers {
+    inspect::Form form = inspect::Form::released;
     std::vector<std::string> parts;
     std::set<std::string> nodes;  // the nodes that answered
     bool some_are_released = false;
@@ -68,11 +64,15 @@ class ScatterGather {
   void ask(const Query& query, std::move_only_function<void(Answers)> done,
            inspect::OnUnanswered on_unanswered = nullptr);
 
+  // Sends one of legacy_queries.h.
+  void ask_text(std::string text, std::move_only_function<void(Answers)> done,
+                inspect::OnUnanswered on_unanswered = nullptr);
+
   template <typename Row>
-  static std::vector<Row> joined(const std::vector<std::string>& parts, inspect::Form form) {
+  static std::vector<Row> joined(const Answers& got) {
     std::vector<Row> rows;
-    for (const std::string& part : parts) {
-      std::vector<Row> more = inspect::decode_rows<Row>(part, form);
+    for (const std::string& part : got.parts) {
+      std::vector<Row> more = inspect::decode_rows<Row>(part, got.form);
       std::move(more.begin(), more.end(), std::back_inserter(rows));
     }
     return rows;
@@ -86,19 +86,9 @@ class ScatterGather {
 };
 
 template <typename Row>
-void ScatterGather::rows(const std::string& kind, inspect::Done<Row> done) {
-  if (!status_.catalog()) return done({});
-  answers(kind, [done = std::move(done)](const std::vector<std::string>& parts) mutable {
-    done(joined<Row>(parts, inspect::Form::released));
-  });
-}
-
-template <typename Row>
 void ScatterGather::counts(const Query& query, inspect::Done<Row> done,
                            inspect::OnUnanswered on_unanswered) {
-  auto join = [done = std::move(done)](const Answers& got) mutable {
-    done(joined<Row>(got.parts, inspect::Form::full));
-  };
+  auto join = [done = std::move(done)](const Answers& got) mutable { done(joined<Row>(got)); };
   ask(query, std::move(join), std::move(on_unanswered));
 }
 
@@ -106,11 +96,11 @@ template <typename Row>
 void ScatterGather::counts(const Query& query, std::string released_kind, inspect::Done<Row> done,
                            inspect::OnUnanswered on_unanswered) {
   auto join = [this, kind = std::move(released_kind), done = std::move(done)](Answers got) mutable {
-    std::vector<Row> all = joined<Row>(got.parts, inspect::Form::full);
+    std::vector<Row> all = joined<Row>(got);
     if (!got.some_are_released) return done(std::move(all));
-    rows<Row>(kind, [all = std::move(all), known = std::move(got.nodes),
-                     done = std::move(done)](std::vector<Row> more) mutable {
-      for (Row& row : more)
+    ask_text(kind, [all = std::move(all), known = std::move(got.nodes),
+                    done = std::move(done)](const Answers& more) mutable {
+      for (Row& row : joined<Row>(more))
         if (!known.contains(node_of(row))) all.push_back(std::move(row));
       done(std::move(all));
     });

@@ -87,17 +87,19 @@ Done<Consumer> adding_activities(ScatterGather& gather, Query query, Done<Consum
 
 void answer_age_query(const Counters& counters, const Query& query, const AgeLimits& limits,
                       std::function<void(std::string)> done) {
+  const Form form = query.form.unsent;
   if (static_cast<QueryKind>(query.asked) == QueryKind::queue_ages)
-    return walk_ages(
-        counters.lanes, {.queues = query.queues, .with_timestamps = true},
-        [done = std::move(done)](const FoundAges& found) { done(encode_rows(found.queues)); });
+    return walk_ages(counters.lanes, {.queues = query.queues, .with_timestamps = true},
+                     [form, done = std::move(done)](const FoundAges& found) {
+                       done(encode_rows(found.queues, form));
+                     });
   const bool wants_backlogs = query.queues.empty() && limits.old_backlog > Milliseconds(0);
-  auto add_backlogs = [&lanes = counters.lanes, limits, wants_backlogs,
+  auto add_backlogs = [&lanes = counters.lanes, limits, wants_backlogs, form,
                        done = std::move(done)](std::vector<StuckConsumer> stuck) {
-    auto respond = [stuck = std::move(stuck), done](FoundAges found) mutable {
+    auto respond = [stuck = std::move(stuck), form, done](FoundAges found) mutable {
       std::vector<OverdueQueues> rows;
       rows.push_back({std::move(stuck), std::move(found.backlogs)});
-      done(encode_rows(rows));
+      done(encode_rows(rows, form));
     };
     if (!wants_backlogs) return respond({});
     walk_ages(lanes, {.limits = limits}, std::move(respond));

@@ -8,7 +8,6 @@
 
 #include "broker/cluster/lane/lanes.h"
 #include "broker/inspect/node/lane_rows.h"
-#include "broker/inspect/row_codec.h"
 
 namespace warren::inspect {
 
@@ -19,14 +18,9 @@ constexpr std::size_t forecast_slice_messages = 32'768, forecast_queue_cost = 32
 // After this time the rest is estimated, so that the answer arrives within the query's time limit.
 constexpr Milliseconds exact_forecast_time{2000};
 
-struct QueuesWithLimits {
-  queue::NewLimits limits;
-  std::vector<QueueId> queues;
-};
-
 // Each lane fills its own part, and the last one to finish sends them all.
 struct ForecastRound {
-  std::vector<QueuesWithLimits> wanted;
+  Query query;
   std::vector<std::string> parts;
   std::function<void(std::vector<std::string>)> done;
   std::atomic<std::size_t> lanes_left = 0;
@@ -41,8 +35,8 @@ class LaneForecasts : public std::enable_shared_from_this<LaneForecasts> {
   void run_slice() {
     const BootTime now = lane_.reactor().now();
     if (!exact_until_) exact_until_ = now + exact_forecast_time;
-    for (std::size_t budget = forecast_slice_messages; list_ < round_->wanted.size();) {
-      const QueuesWithLimits& list = round_->wanted[list_];
+    for (std::size_t budget = forecast_slice_messages; list_ < round_->query.forecasts.size();) {
+      const QueuesWithLimits& list = round_->query.forecasts[list_];
       if (position_ == list.queues.size()) {
         ++list_;
         position_ = 0;
@@ -53,7 +47,7 @@ class LaneForecasts : public std::enable_shared_from_this<LaneForecasts> {
         return lane_.reactor().post([self = shared_from_this()] { self->run_slice(); });
       }
     }
-    round_->parts[index_] = encode_rows(rows_, Form::full);
+    round_->parts[index_] = round_->query.encode(rows_);
     if (--round_->lanes_left == 0) round_->done(std::move(round_->parts));
   }
 
@@ -75,7 +69,7 @@ class LaneForecasts : public std::enable_shared_from_this<LaneForecasts> {
   const std::shared_ptr<ForecastRound> round_;
   cluster::Lane& lane_;
   const std::size_t index_;
-  std::size_t list_ = 0, position_ = 0;  // the current queue in ForecastRound::wanted
+  std::size_t list_ = 0, position_ = 0;  // the current queue in Query::forecasts
   std::optional<queue::LimitForecaster> forecaster_;
   std::optional<BootTime> exact_until_;
   std::vector<queue::LimitForecast> rows_;
@@ -83,18 +77,17 @@ class LaneForecasts : public std::enable_shared_from_this<LaneForecasts> {
 
 }  // namespace
 
-// Released nodes decode a Query too, so it cannot get a field for this.
 Query forecast_query(const std::map<queue::NewLimits, std::vector<QueueId>>& queues) {
-  std::vector<QueuesWithLimits> wanted;
+  Query query{.asked = std::to_underlying(QueryKind::forecasts)};
   for (const auto& [limits, ids] : queues)
-    wanted.push_back({limits, ids});
-  return {.asked = std::to_underlying(QueryKind::forecasts), .name = encode_rows(wanted)};
+    query.forecasts.push_back({limits, ids});
+  return query;
 }
 
 void answer_forecast_query(const cluster::Lanes& lanes, const Query& query,
                            std::function<void(std::vector<std::string>)> done) {
   const auto round = std::make_shared<ForecastRound>();
-  round->wanted = decode_rows<QueuesWithLimits>(query.name);
+  round->query = query;
   round->parts.resize(lanes.size());
   round->done = std::move(done);
   round->lanes_left = lanes.size();

@@ -69,7 +69,7 @@ LogState log_state(cluster::Lane& lane, const catalog::QueueInfo& stream,
     row.records = std::min<std::uint64_t>(record->messages.size(), row.end - row.first);
     row.bytes = record->messages.octets();
     if (const Ordinal end = queue::committed_end(*record); end.value < row.end)
-      row.extension.unsent = {end.value, queue::stable_offset(*record).value};
+      row.extension = {end.value, queue::stable_offset(*record).value};
   }
   if (detail == LogDetail::bounds || detail == LogDetail::replicas) return row;
   const auto& streams = queue_group::LogConsumerPart::streams_of(state);

@@ -39,7 +39,7 @@ TEST(LogState, TheCommittedEndFollowsTheRowsOnlyIfItDiffers) {
   ByteWriter rows_alone;
   row_codec::put(rows_alone, states, Form::full);
   EXPECT_EQ(encode_rows(states, Form::full), rows_alone.str());
-  states[1].extension.unsent = {140, 145};
+  states[1].extension = {140, 145};
   const auto decoded = decode_rows<LogState>(encode_rows(states, Form::full), Form::full);
   EXPECT_EQ(decoded.at(0).lag_from(139), 11u);
   EXPECT_EQ(decoded.at(1).lag_from(139), 1u);
@@ -102,8 +102,11 @@ TEST(LogState, WithoutAThresholdNobodyIsBehind) {
 TEST(LogState, ItTravelsBetweenNodes) {
   LogState state = stream_with_offsets(5, 9);
   state.groups = {{"billing", 2, {{"node", "a -> b", 255, true}}}};
-  const auto rows = decode_rows<LogState>(encode_rows(std::vector{state}));
+  state.extension = {7, 8};
+  const auto rows =
+      decode_rows<LogState>(encode_rows(std::vector{state}, Form::sized), Form::sized);
   ASSERT_EQ(rows.size(), 1u);
+  EXPECT_EQ(rows[0].committed().stable, 8u);
   EXPECT_EQ(rows[0].groups.at(0).partition, 2u);
   EXPECT_EQ(rows[0].groups.at(0).members.at(0).subscription, 255);
 }

@@ -24,22 +24,26 @@ TEST_F(LegacyQueriesTest, AConnectionRowHasTheReleasedBytes) {
 }
 
 TEST_F(LegacyQueriesTest, ChannelsAndConsumersNameTheirNode) {
-  EXPECT_EQ(decode_rows<Channel>(ask_text("channels")).at(0).node, "node1");
-  const Consumer consumer = decode_rows<Consumer>(ask_text("consumers")).at(0);
+  EXPECT_EQ(decode_rows<Channel>(ask_text("channels"), Form::released).at(0).node, "node1");
+  const Consumer consumer = decode_rows<Consumer>(ask_text("consumers"), Form::released).at(0);
   EXPECT_EQ(consumer.node, "node1");
   EXPECT_EQ(consumer.arguments, (Arguments{{"x-flag", "bool", "true"}}));
 }
 
 TEST_F(LegacyQueriesTest, AnUnknownQueryIsAnsweredWithConsumers) {
-  EXPECT_EQ(decode_rows<Consumer>(ask_text("no such query")).at(0).tag, "tag");
+  EXPECT_EQ(decode_rows<Consumer>(ask_text("no such query"), Form::released).at(0).tag, "tag");
 }
 
 TEST_F(LegacyQueriesTest, ClosesTheNamedConnection) {
-  EXPECT_EQ(legacy::close_connection("a -> b", "why"), "close connection a -> b\nwhy");
+  EXPECT_EQ(legacy::text_of({.asked = std::to_underlying(QueryKind::close_connection),
+                             .name = "a -> b",
+                             .reason = "why"}),
+            "close connection a -> b\nwhy");
   EXPECT_EQ(ask_text("close connection other\nwhy"), "");
   EXPECT_EQ(ask_text("close connection other"), "");
   EXPECT_EQ(ask_text("close connection a -> b\nwhy"), "closed");
   EXPECT_EQ(connection_->ended, "CONNECTION_FORCED - why");
+  EXPECT_EQ(decode_rows<std::string>(legacy::rows_of_reply("closed"), Form::released).size(), 1u);
 }
 
 TEST_F(LegacyQueriesTest, TellsHowFarTheNodeIsInLeaving) {
@@ -53,13 +57,15 @@ TEST_F(LegacyQueriesTest, TellsWhatItsClientsUseOfLimits) {
 }
 
 TEST_F(LegacyQueriesTest, NamesAQueueByItsNumber) {
-  EXPECT_EQ(legacy::publishers_of(QueueId(12)), "publishers of 12");
+  EXPECT_EQ(legacy::text_of(
+                {.asked = std::to_underlying(QueryKind::publishers), .queues = {QueueId(12)}}),
+            "publishers of 12");
   EXPECT_EQ(ask_text("publishers of 12"), "\0"s);
 }
 
 TEST_F(LegacyQueriesTest, ANodeWithoutAFrontEndHasARowButNoClients) {
   health_.serving = nullptr;
-  EXPECT_EQ(decode_rows<Node>(ask_text("node")).at(0).name, "node1");
+  EXPECT_EQ(decode_rows<Node>(ask_text("node"), Form::released).at(0).name, "node1");
   EXPECT_EQ(ask_text("connections"), "");
   EXPECT_EQ(ask_text("close connection a -> b\nwhy"), "");
 }
