@@ -2,6 +2,7 @@
 // HTTP API; management turns them into JSON. Pure values: any thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -10,6 +11,7 @@
 
 #include "broker/base/ids.h"
 #include "broker/inspect/ages/age_rows.h"
+#include "broker/inspect/ledger/ledger_row.h"
 #include "broker/metrics/counts.h"
 
 namespace warren::inspect {
@@ -39,6 +41,8 @@ struct MoreOfQueue {
   std::string owner;                                // exclusive: its connection's name
   metrics::Reading<metrics::Length> lengths;
   metrics::Reading<metrics::Flow> flow;
+  static constexpr std::size_t positional_fields = 9;
+  LedgerRow ledger = {};  // if the scope asks for it
 };
 
 // The offsets of a stream, and the highest lag of its consumers.
@@ -195,6 +199,7 @@ struct Vhost {
   metrics::Reading<metrics::Length> lengths;
   metrics::Reading<metrics::Flow> flow;
   metrics::Reading<metrics::ByteDirection> octets;
+  std::optional<std::uint64_t> messages_ended_with_queues = {};  // if the scope asks for ledgers
 };
 
 struct User {

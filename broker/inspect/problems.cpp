@@ -13,6 +13,7 @@
 #include "broker/inspect/client_problems.h"
 #include "broker/inspect/control_problems.h"
 #include "broker/inspect/disk_alarms.h"
+#include "broker/inspect/ledger/loss_problems.h"
 #include "broker/inspect/log/lag_problems.h"
 #include "broker/inspect/suspension_alarm.h"
 
@@ -288,6 +289,8 @@ std::vector<Problem> find_problems(const Observations& observed) {
   add_load_problems(observed, problems);
   add_link_problems(observed.links, problems);
   add_control_problems(observed, problems);
+  for (const QueueLoss& loss : observed.survey.losses)
+    problems.push_back(problem_of_loss(loss));
   add_client_problems(observed, problems);
   add_age_problems(observed.survey, problems);
   add_lag_problems(observed.survey, problems);

@@ -3,7 +3,7 @@
 //
 // To add a field, append it to its struct. If release 0.5.0 has that struct, also give it
 // `static constexpr std::size_t positional_fields`, the number of fields that it had then. Never
-// remove, reorder or retype a field.
+// remove, reorder or retype a field. An enum may arrive with a value that this version lacks.
 #pragma once
 
 #include <algorithm>
@@ -68,7 +68,7 @@ template <typename T>
 void put(ByteWriter& out, const T& value, Form form) {
   if constexpr (std::is_same_v<T, std::string>) {
     out.string(value);
-  } else if constexpr (std::is_integral_v<T>) {
+  } else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
     out.varint(static_cast<std::uint64_t>(value));
   } else if constexpr (IsStrong<T>::value) {
     out.varint(value.value);
@@ -92,7 +92,7 @@ template <typename T>
 void get(ByteReader& in, T& value, Form form) {
   if constexpr (std::is_same_v<T, std::string>) {
     value = in.string();
-  } else if constexpr (std::is_integral_v<T>) {
+  } else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
     value = static_cast<T>(in.varint());
   } else if constexpr (IsStrong<T>::value) {
     value = T(static_cast<typename T::integer_type>(in.varint()));

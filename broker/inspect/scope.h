@@ -62,6 +62,7 @@ struct Scope {
   std::function<bool(const std::string&)> charted;
   // Adds Queue::ages and log, and Consumer::activity and lag, which take further queries.
   bool with_ages = false;
+  bool with_ledgers = false;  // of queues, and of vhosts with a sampling
   LogDetail log_detail = LogDetail::lags;
   // If set, logs are listed for these streams instead, and without their readers.
   std::optional<std::vector<QueueId>> streams;

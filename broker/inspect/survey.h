@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/inspect/ledger/queue_loss.h"
 #include "broker/inspect/listings.h"
 #include "broker/inspect/log/log_state.h"
 #include "broker/inspect/scope.h"
@@ -117,7 +118,8 @@ struct Survey {
   std::vector<NodeNotice> notices;
   OverdueQueues overdue;  // the worst ones first
   std::vector<OverdueTotals> overdue_totals;
-  std::vector<LogLag> lags;  // of the streams whose consumers are behind, the worst first
+  std::vector<LogLag> lags;       // of the streams whose consumers are behind, the worst first
+  std::vector<QueueLoss> losses;  // the worst first
 };
 
 }  // namespace warren::inspect

@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <ctime>
 #include <deque>
+#include <iterator>
 #include <map>
 #include <utility>
 
+#include "broker/catalog/vhost_key.h"
 #include "broker/inspect/node/ages/age_queries.h"
+#include "broker/inspect/node/ledger/ledger_readings.h"
 #include "broker/node/metrics/age_readings.h"
 #include "broker/node/metrics/kafka_readings.h"
 #include "broker/node/metrics/link_readings.h"
@@ -68,6 +71,9 @@ class MetricsRound : public std::enable_shared_from_this<MetricsRound> {
   void read_groups(cluster::Lane& lane);
   void read_retained(cluster::Lane& lane);
   void read_deaths(const metrics::Deaths& deaths);
+  void read_losses(const inspect::LossWatch& losses);
+  void read_ended_messages(cluster::Lane& lane);
+  bool wants_ledgers() const { return scrape_.lists_objects() && scrape_.wants("queue_ledger"); }
   void read_queue(cluster::Lane& lane, const catalog::QueueInfo& queue);
   void read_totals(service::ReactorContext& broker);
   void read_flow(const service::Traffic& traffic, std::size_t queue);
@@ -103,6 +109,7 @@ MetricsRound::MetricsRound(prometheus::Scrape scrape, Readings readings, runtime
   readings_.followed_queues.reserve(queues_.size());
   readings_.clients.queues.reserve(queues_.size());
   flow_rows_.resize(queues_.size());
+  if (wants_ledgers()) readings_.ledgers.queues.reserve(queues_.size());
 }
 
 void MetricsRound::visit(const cluster::Lanes& lanes, const QueueWatch& watch) {
@@ -113,6 +120,8 @@ void MetricsRound::visit(const cluster::Lanes& lanes, const QueueWatch& watch) {
                         read_groups(lane);
                         read_retained(lane);
                         read_deaths(watch.deaths(i));
+                        if (scrape_.wants_totals()) read_losses(watch.losses(i));
+                        if (wants_ledgers()) read_ended_messages(lane);
                         readings_.ignored_acks += watch.ignored_acks(i);
                       }});
     steps_.push_back({lane.reactor(), queues_.size(),
@@ -204,6 +213,22 @@ void MetricsRound::read_deaths(const metrics::Deaths& deaths) {
       readings_.deaths[type][strategy] += deaths[type][strategy];
 }
 
+void MetricsRound::read_losses(const inspect::LossWatch& losses) {
+  std::ranges::move(losses.current(), std::back_inserter(readings_.ledgers.losses));
+  readings_.ledgers.lost += losses.totals();
+}
+
+void MetricsRound::read_ended_messages(cluster::Lane& lane) {
+  std::map<queue::VhostKey, const std::string*> names;
+  readings_.catalog->for_each_vhost([&](const catalog::VhostInfo& vhost) {
+    if (scrape_.wants_vhost(vhost.name)) names.emplace(catalog::key_of(vhost), &vhost.name);
+  });
+  for (const EndedInGroup& group : inspect::ended_in_led_groups(lane))
+    for (const auto& [vhost, messages] : group.vhosts)
+      if (const auto name = names.find(vhost); name != names.end())
+        readings_.ledgers.ended.push_back({*name->second, group.group, messages});
+}
+
 void MetricsRound::read_queue(cluster::Lane& lane, const catalog::QueueInfo& queue) {
   queue_group::QueueReplica* replica = lane.queues().find(queue.group);
   if (replica == nullptr) return;
@@ -217,6 +242,10 @@ void MetricsRound::read_queue(cluster::Lane& lane, const catalog::QueueInfo& que
   readings_.queues.push_back({&queue, counts.ready, counts.unacknowledged, counts.consumers,
                               counts.ready_bytes, held_bytes, counts.delayed, counts.dead,
                               counts.delayed_bytes});
+  if (!wants_ledgers()) return;
+  auto ledger =
+      inspect::ledger_row_of(*readings_.catalog, replica->state().machine().find(queue.id));
+  if (ledger.is_known) readings_.ledgers.queues.push_back({&queue, std::move(ledger)});
 }
 
 void MetricsRound::read_totals(service::ReactorContext& broker) {

@@ -70,6 +70,7 @@ struct Effects {
   std::vector<SessionId> ended;      // that node's sessions up to this incarnation
   std::vector<IgnoredAcks> ignored_acks;
   std::vector<QueueId> undecided;         // once for each prepared message that has timed out
+  std::vector<QueueId> damaged;           // once for each message that was removed as damaged
   std::vector<QueueId> arrived;           // from another group
   std::vector<QueueId> discarded_copies;  // their records: see copy_id_of()
   std::vector<MoveNotice> moves;

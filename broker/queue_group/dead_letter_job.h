@@ -2,6 +2,7 @@
 // docs/internals/decisions/0008-dead-letters.md.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "broker/base/ids.h"
@@ -21,12 +22,17 @@ struct DeadLetterJob {
   std::vector<QueueId> reached;        // by an earlier try: they have it
 };
 
+// What has stopped a dead letter that is lost or not done. A question about a prepared message has
+// none.
+enum class DeadLetterObstacle : std::uint8_t { none, unroutable, cycle, refused };
+
 struct DeadLetterAnswer {
   QueueId queue;
   queue::DeadLetterNumber number;
   bool done = false;             // else: give it again, a little later
   std::vector<QueueId> reached;  // so far
   bool is_lost = false;          // if it is done: no queue has stored it
+  DeadLetterObstacle obstacle = DeadLetterObstacle::none;
 };
 
 }  // namespace warren::queue_group

@@ -135,6 +135,29 @@ groups:
           summary: "{{ $labels.instance }} drops unroutable messages. Check the bindings and routing keys."
           runbook_url: docs/monitor/troubleshooting.md#unroutable_dropped
 
+      # Each node names its ten worst queues, until a minute after their last loss.
+      - alert: WarrenDeadLettersLost
+        expr: max without (instance, pod) (max_over_time(warren_loss_finding_messages{finding="dead_letters_lost"}[5m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Dead letters of queue '{{ $labels.queue }}' in vhost '{{ $labels.vhost }}' have reached no queue. Check its dead-letter exchange."
+          runbook_url: docs/monitor/troubleshooting.md#dead_letters_lost
+
+      - alert: WarrenDeadLettersWaiting
+        expr: max without (instance, pod) (warren_loss_finding_messages{finding="dead_letters_waiting"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queue '{{ $labels.queue }}' in vhost '{{ $labels.vhost }}' cannot forward its dead letters. Run 'warrenctl diagnose' to see why."
+          runbook_url: docs/monitor/troubleshooting.md#dead_letters_waiting
+
+      - alert: WarrenMessagesDamaged
+        expr: max without (instance, pod) (max_over_time(warren_loss_finding_messages{finding="messages_damaged"}[1h])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Queue '{{ $labels.queue }}' in vhost '{{ $labels.vhost }}' has lost messages whose bodies were missing. Check the nodes' logs and disks."
+          runbook_url: docs/monitor/troubleshooting.md#messages_damaged
+
       # The nodes apply the settings warren.diagnose.*, and each names its ten worst queues.
       - alert: WarrenConsumerStuck
         expr: warren_stuck_consumer_seconds > 0

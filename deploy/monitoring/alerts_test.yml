@@ -137,6 +137,24 @@ tests:
               summary: "A message has waited for 22m 0s in queue 'orders' in vhost '/'. Check its consumers, or add more."
               runbook_url: docs/monitor/troubleshooting.md#old_backlog
 
+  # A loss is still reported after its finding has ended. A short wait causes no alert.
+  - interval: 1m
+    input_series:
+      - {series: 'warren_loss_finding_messages{instance="a",finding="dead_letters_lost",queue="lost"}', values: _ _ _ _ 3 stale}
+      - {series: 'warren_loss_finding_messages{instance="a",finding="dead_letters_lost"}', values: 0x7}
+      - {series: 'warren_loss_finding_messages{instance="a",finding="dead_letters_waiting",queue="waiting"}', values: 2x3 stale}
+      - {series: 'warren_loss_finding_messages{instance="b",finding="dead_letters_waiting",queue="waiting"}', values: _ _ _ _ 2x3}
+      - {series: 'warren_loss_finding_messages{instance="a",finding="dead_letters_waiting",queue="brief"}', values: _ _ _ _ _ 1x2}
+      - {series: 'warren_loss_finding_messages{instance="a",finding="messages_damaged",queue="damaged"}', values: 1 stale}
+      - {series: 'warren_loss_finding_messages{instance="a",finding="slow_subscriber",queue="slow"}', values: 9x7}
+    promql_expr_test:
+      - expr: count by (alertname, queue) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="WarrenDeadLettersLost",queue="lost"}', value: 1}
+          - {labels: '{alertname="WarrenDeadLettersWaiting",queue="waiting"}', value: 1}
+          - {labels: '{alertname="WarrenMessagesDamaged",queue="damaged"}', value: 1}
+
   # Another leader or another slowest consumer does not restart the alert. A short replay causes none.
   - interval: 1m
     input_series:

@@ -46,7 +46,7 @@ SUBJECTS = {
     "Node": ("node_coarse_metrics", "node_metrics"),
     "Replication and storage": ("ra_metrics", "node_persister_metrics", "store_metrics"),
     "Queues": ("queue_coarse_metrics", "queue_consumer_count", "queue_metrics",
-               "queue_delivery_metrics", "queue_exchange_metrics"),
+               "queue_delivery_metrics", "queue_exchange_metrics", "queue_ledger"),
     "Streams": ("stream_consumer_metrics",),
     "Kafka": ("kafka_group_metrics",),
     "Exchanges": ("exchange_metrics",),
@@ -102,6 +102,11 @@ def use_one_of_each_object(connection: pika.BlockingConnection) -> None:
     channel.queue_declare("queue", durable=True)
     channel.queue_bind("queue", "exchange", "key")
     channel.basic_publish("exchange", "key", b"body")
+    channel.queue_declare("lossy", arguments={"x-max-length": 0, "x-dead-letter-exchange": "none"})
+    channel.queue_declare("deleted")
+    for queue in ("lossy", "deleted"):
+        channel.basic_publish("", queue, b"body")
+    channel.queue_delete("deleted")
     channel.queue_declare("stream", durable=True, arguments={"x-queue-type": "stream"})
     channel.basic_qos(prefetch_count=1)
     channel.basic_consume("stream", lambda *_: None)

@@ -66,7 +66,7 @@ def test_the_monitoring_pages_name_only_metrics_that_exist() -> None:
     names = r"\b(?:rabbitmq|warren)_[a-z_]*[a-z]\b"
     known = set(re.findall(names, metrics_reference.DOC.read_text()))
     for page in ("troubleshooting", "health-checks", "message-ages", "streams", "kafka",
-                 "federation"):
+                 "federation", "ledger"):
         text = (ROOT / f"docs/monitor/{page}.md").read_text()
         used = {name.replace("_detailed_", "_").removesuffix("_bucket")
                 for name in re.findall(names, text)}

@@ -12,6 +12,7 @@ VIEWS = {
     "queue": ("/queues/shop/orders", "dead-letter-exchange"),
     "queue-consumers": ("/queues/shop/orders?tab=consumers", "orders-worker-1"),
     "queue-bindings": ("/queues/shop/orders?tab=bindings", "order.*"),
+    "queue-ledger": ("/queues/shop/orders?tab=ledger", "Dead-lettered, by cause"),
     "dead-letters": ("/queues/shop/orders.dead?tab=messages", "Rejected by a consumer in orders"),
     "message": ("/queues/shop/orders.dead?tab=messages&search=order-48201", "Dead-letter history"),
     "message-search": ("/queues/shop/orders.dead?tab=search&header=x-death", "Searched "),

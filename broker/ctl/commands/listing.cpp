@@ -69,6 +69,16 @@ json::value member_words(const json::value& members) {
   return words;
 }
 
+// The counts above 0, as in "expired=37,purged=2", or "0" if there are none.
+json::value counts_text(const json::object& counts) {
+  std::string text;
+  for (const auto& [name, count] : counts)
+    if (count != 0)
+      text +=
+          fmt::format("{}{}={}", text.empty() ? "" : ",", std::string_view(name), cell_text(count));
+  return json::value(text.empty() ? "0" : text);
+}
+
 // Returns the columns to show, or the requested names that this command does not have.
 std::expected<std::vector<const Column*>, std::string> chosen(
     const Listing& listing, const std::vector<std::string>& arguments) {
@@ -103,6 +113,9 @@ json::value cell_of(const Options& options, const Column& column, const json::va
                                            ? json::value(hidden_secret)
                                            : json_util::without_secrets(value)));
   if (column.as_json) return json::value(json::serialize(value));
+  if (column.field.starts_with("ledger.") && value.is_object() &&
+      options.formatter != Formatter::json)
+    return counts_text(value.get_object());
   if (options.command == "list_groups" && column.name == "members") return member_words(value);
   if (options.as_rabbitmq() && column.name == "protocol" && value == "AMQP 0-9-1")
     return options.formatter == Formatter::json ? json::array{0, 9, 1} : json::value("{0,9,1}");

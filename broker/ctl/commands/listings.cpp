@@ -1,7 +1,11 @@
 #include "broker/ctl/commands/listings.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "broker/ctl/commands/connection_listings.h"
 #include "broker/ctl/commands/stream_listings.h"
@@ -21,11 +25,15 @@ bool is_online(const json::value& queue) {
 // A queue is online if its leader answers, and local if this node leads it.
 void choose_queues(const Options& options, Listing& listing) {
   const std::string node = options.has("--local") ? node_name(options) : "";
-  // The short rows, which are cheaper for the node, lack this column.
-  if (std::ranges::any_of(options.arguments, [](const std::string& columns) {
-        return columns.contains("exclusive_consumer_tag");
-      }))
-    listing.path = "/api/queues/detailed";
+  // The short rows, which are cheaper for the node, lack these columns.
+  const std::string named = fmt::format(",{},", fmt::join(options.arguments, ","));
+  const bool needs_ledgers = std::ranges::any_of(listing.columns, [&](const Column& column) {
+    return column.field.starts_with("ledger.") && named.contains(fmt::format(",{},", column.name));
+  });
+  if (named.contains("exclusive_consumer_tag"))
+    listing.path = needs_ledgers ? "/api/queues/detailed?ledger=true" : "/api/queues/detailed";
+  else if (needs_ledgers)
+    listing.path = "/api/queues/{vhost}?ledger=true";
   listing.keeps = [&options, node](const json::value& row) {
     const bool online = options.has("--online"), offline = options.has("--offline");
     return display_text(row, "vhost") == options.vhost &&
@@ -34,66 +42,76 @@ void choose_queues(const Options& options, Listing& listing) {
   };
 }
 
+std::vector<Column> with_ledger_columns(std::vector<Column> columns) {
+  for (const std::string_view field :
+       {"ledger.opening", "ledger.received", "ledger.present", "ledger.acknowledged",
+        "ledger.removed", "ledger.dead_lettered", "ledger.refused", "ledger.duplicates",
+        "ledger.dead_letters_lost", "ledger.dead_letters_purged"})
+    columns.push_back({field.substr(field.find('.') + 1), field});
+  return columns;
+}
+
 Listing list_queues() {
+  std::vector<Column> columns{{"name"},
+                              {"durable"},
+                              {"auto_delete"},
+                              {"arguments"},
+                              {"policy"},
+                              {"operator_policy"},
+                              {"effective_policy_definition"},
+                              {"pid", "node"},
+                              {"owner_pid", "owner_pid_details.name"},
+                              {"exclusive"},
+                              {"messages_ready"},
+                              {"messages_unacknowledged"},
+                              {"messages"},
+                              {"messages_delayed"},
+                              {"messages_dlx"},
+                              {"message_bytes"},
+                              {"consumers"},
+                              {"state"},
+                              {"type"},
+                              {"leader"},
+                              {"members"},
+                              {"online"},
+                              {"notice", "warren_notice"},
+                              {"group", "warren_group"},
+                              {"paused", "warren_paused"},
+                              {"paused_by", "warren_paused_by"},
+                              {"paused_at", "warren_paused_at"},
+                              {"exclusive_consumer_pid"},
+                              {"exclusive_consumer_tag"},
+                              {"messages_ready_ram"},
+                              {"messages_unacknowledged_ram"},
+                              {"messages_ram"},
+                              {"messages_persistent"},
+                              {"message_bytes_ready"},
+                              {"message_bytes_unacknowledged"},
+                              {"message_bytes_delayed"},
+                              {"message_bytes_ram"},
+                              {"message_bytes_persistent"},
+                              {"head_message_timestamp"},
+                              {"oldest_ready_age_seconds"},
+                              {"oldest_unacknowledged_age_seconds"},
+                              {"first_offset"},
+                              {"last_offset"},
+                              {"max_offset_lag"},
+                              {"disk_reads"},
+                              {"disk_writes"},
+                              {"consumer_utilisation"},
+                              {"consumer_capacity"},
+                              {"memory"},
+                              // Columns of mirrored queues, which scripts for RabbitMQ 3 request.
+                              {"slave_pids"},
+                              {"synchronised_slave_pids"},
+                              {"mirror_pids"},
+                              {"synchronised_mirror_pids"}};
   return {"list_queues",
           {"Lists the queues of a virtual host", "-p shop name messages consumers"},
           "Listing queues for vhost {vhost} ...",
           "/api/queues/{vhost}",
           {"name", "messages"},
-          {{"name"},
-           {"durable"},
-           {"auto_delete"},
-           {"arguments"},
-           {"policy"},
-           {"operator_policy"},
-           {"effective_policy_definition"},
-           {"pid", "node"},
-           {"owner_pid", "owner_pid_details.name"},
-           {"exclusive"},
-           {"messages_ready"},
-           {"messages_unacknowledged"},
-           {"messages"},
-           {"messages_delayed"},
-           {"messages_dlx"},
-           {"message_bytes"},
-           {"consumers"},
-           {"state"},
-           {"type"},
-           {"leader"},
-           {"members"},
-           {"online"},
-           {"notice", "warren_notice"},
-           {"group", "warren_group"},
-           {"paused", "warren_paused"},
-           {"paused_by", "warren_paused_by"},
-           {"paused_at", "warren_paused_at"},
-           {"exclusive_consumer_pid"},
-           {"exclusive_consumer_tag"},
-           {"messages_ready_ram"},
-           {"messages_unacknowledged_ram"},
-           {"messages_ram"},
-           {"messages_persistent"},
-           {"message_bytes_ready"},
-           {"message_bytes_unacknowledged"},
-           {"message_bytes_delayed"},
-           {"message_bytes_ram"},
-           {"message_bytes_persistent"},
-           {"head_message_timestamp"},
-           {"oldest_ready_age_seconds"},
-           {"oldest_unacknowledged_age_seconds"},
-           {"first_offset"},
-           {"last_offset"},
-           {"max_offset_lag"},
-           {"disk_reads"},
-           {"disk_writes"},
-           {"consumer_utilisation"},
-           {"consumer_capacity"},
-           {"memory"},
-           // Columns of mirrored queues, which scripts for RabbitMQ 3 request.
-           {"slave_pids"},
-           {"synchronised_slave_pids"},
-           {"mirror_pids"},
-           {"synchronised_mirror_pids"}},
+          with_ledger_columns(std::move(columns)),
           "[-p VHOST] [--online] [--offline] [--local] [COLUMN...]",
           choose_queues,
           true};
@@ -201,6 +219,7 @@ Listing list_vhosts() {
            {"default_queue_type"},
            {"protected_from_deletion"},
            {"cluster_state"},
+           {"messages_ended_with_queues"},
            {"metadata"}}};
 }
 

@@ -7,6 +7,7 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/inspect/node/lane_rows.h"
+#include "broker/inspect/node/ledger/ledger_readings.h"
 #include "broker/inspect/node/log/log_states.h"
 #include "broker/inspect/node/size_walk.h"
 #include "broker/runtime/post_to_all.h"
@@ -154,6 +155,7 @@ std::optional<QueueStats> Share::stats(const catalog::QueueInfo& queue) const {
 void Share::add_details(QueueStats& stats, const catalog::QueueInfo& queue) const {
   const queue::QueueRecord* record = record_of(lane_, queue);
   stats.more.memory = sizeof(queue) + memory_of(record);
+  if (round_->query.with_ledgers) stats.more.ledger = inspect::ledger_row_of(*catalog_, record);
   if (record == nullptr) return;
   if (stats.dead > 0) {
     const queue::Machine& machine = lane_.queues().find(queue.group)->state().machine();
@@ -229,6 +231,8 @@ std::vector<inspect::QueueMemory> Share::memory(Queues queues) const {
 
 std::vector<FlowRow> Share::flows() const {
   std::vector<FlowRow> rows;
+  if (asked() == QueryKind::vhosts && round_->query.with_ledgers)
+    rows.push_back({.ended = inspect::ended_in_led_groups(lane_)});
   if (broker_ == nullptr) return rows;
   for (const auto& [vhost, traffic] : broker_->traffic().vhosts()) {
     if (!wants(vhost)) continue;

@@ -29,6 +29,7 @@ void add_partition_row(Queue& sum, const Queue& row) {
   sum.more.memory += row.more.memory;
   sum.more.lengths += row.more.lengths;
   sum.more.flow += row.more.flow;
+  sum.more.ledger += row.more.ledger;
   sum.ages.ready_ms = std::max(sum.ages.ready_ms, row.ages.ready_ms);
   sum.ages.unacknowledged_ms = std::max(sum.ages.unacknowledged_ms, row.ages.unacknowledged_ms);
   sum.ages.head_timestamp.reset();

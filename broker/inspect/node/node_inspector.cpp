@@ -5,10 +5,12 @@
 #include <utility>
 
 #include "broker/catalog/policy/queue_settings.h"
+#include "broker/catalog/vhost_key.h"
 #include "broker/inspect/argument_rows.h"
 #include "broker/inspect/node/ages/age_queries.h"
 #include "broker/inspect/node/folded_topics.h"
 #include "broker/inspect/node/history/history_rows.h"
+#include "broker/inspect/node/ledger/ledger_readings.h"
 #include "broker/inspect/node/legacy_queries.h"
 #include "broker/inspect/node/queue_rows.h"
 
@@ -95,6 +97,13 @@ void add_sums(std::vector<inspect::Vhost>& vhosts, const std::vector<QueueStats>
       vhost->lengths += sum.more.lengths;
     }
   }
+}
+
+void add_ended_messages(std::vector<inspect::Vhost>& vhosts, const std::vector<FlowRow>& rows,
+                        const catalog::Snapshot& catalog) {
+  if (auto ended = inspect::ended_by_vhost(catalog, rows))
+    for (inspect::Vhost& vhost : vhosts)
+      vhost.messages_ended_with_queues = (*ended)[catalog::vhost_key(catalog, vhost.name)];
 }
 
 // A reactor may still report a vhost that this node's catalog no longer has.
@@ -345,12 +354,14 @@ void NodeInspector::add_counts(std::vector<inspect::Vhost> vhosts, const inspect
   auto add_flows = [this, scope, vhosts = std::move(vhosts),
                     done = std::move(done)](const std::vector<QueueStats>& sums) mutable {
     add_sums(vhosts, sums, status_.catalog().get());
-    gather_.counts<FlowRow>(query_of(QueryKind::vhosts, scope),
-                            [vhosts = std::move(vhosts), with_deleted = scope.with_deleted_vhosts,
-                             done = std::move(done)](const std::vector<FlowRow>& rows) mutable {
-                              add_vhost_flows(vhosts, rows, with_deleted);
-                              done(std::move(vhosts));
-                            });
+    gather_.counts<FlowRow>(
+        query_of(QueryKind::vhosts, scope),
+        [this, vhosts = std::move(vhosts), with_deleted = scope.with_deleted_vhosts,
+         done = std::move(done)](const std::vector<FlowRow>& rows) mutable {
+          if (const auto catalog = status_.catalog()) add_ended_messages(vhosts, rows, *catalog);
+          add_vhost_flows(vhosts, rows, with_deleted);
+          done(std::move(vhosts));
+        });
   };
   gather_.counts<QueueStats>(query_of(QueryKind::queue_sums, scope), legacy::tallies,
                              std::move(add_flows));

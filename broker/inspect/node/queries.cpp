@@ -27,7 +27,10 @@ std::optional<Query> Query::of(std::string_view text, inspect::Form in_form) {
 }
 
 Query query_of(QueryKind asked, const inspect::Scope& scope) {
-  return {std::to_underlying(asked), scope.sampling.value_or(inspect::Sampling()), scope.vhost};
+  return {.asked = std::to_underlying(asked),
+          .sampling = scope.sampling.value_or(inspect::Sampling()),
+          .vhost = scope.vhost,
+          .with_ledgers = scope.with_ledgers};
 }
 
 }  // namespace warren

@@ -12,6 +12,7 @@
 #include "broker/inspect/listings.h"
 #include "broker/inspect/row_codec.h"
 #include "broker/inspect/scope.h"
+#include "broker/queue/ledger/ledger.h"
 #include "broker/queue/limits/limit_forecast.h"
 
 namespace warren {
@@ -89,6 +90,7 @@ struct Query {
   static constexpr std::size_t positional_fields = 9;
   inspect::Unsent<inspect::Form> form = {};      // in which it arrived, and is answered
   std::vector<QueuesWithLimits> forecasts = {};  // of forecasts
+  bool with_ledgers = false;                     // of queues and vhosts
 
   // Encodes the query for InspectRequest.kind, which must be text.
   std::string text(inspect::Form in_form) const;
@@ -114,12 +116,24 @@ struct SizeRow {
   std::uint64_t size = 0;
 };
 
+// The messages that have ended with the deleted queues of a group.
+struct EndedInGroup {
+  struct OfVhost {
+    queue::VhostKey vhost;
+    std::uint64_t messages = 0;
+  };
+  GroupId group;
+  std::vector<OfVhost> vhosts = {};
+};
+
 // What one reactor has counted for a vhost, or for one of its exchanges. A row without a vhost has
 // the messages of all deleted vhosts.
 struct FlowRow {
   std::string vhost, exchange;
   metrics::Reading<metrics::Flow> flow;
   metrics::Reading<metrics::ByteDirection> bytes;
+  static constexpr std::size_t positional_fields = 4;
+  std::vector<EndedInGroup> ended = {};  // in a row that has nothing else
 };
 
 // A node's share of one limit: metrics::UsageCount.

@@ -33,12 +33,13 @@ metrics::DeadLetterStrategy strategy_of(const queue::QueueRecord* record) {
 
 class QueueWatch::OfLane {
  public:
-  explicit OfLane(cluster::Lane& lane) : lane_(lane) {}
+  explicit OfLane(cluster::Lane& lane) : lane_(lane), losses_(lane) {}
 
   void on_applied(GroupId group, const queue::Effects& effects);
   metrics::Reading<Length> read(const queue::QueueCounts& counts, const metrics::Moments& moments);
   const metrics::Deaths& deaths() const { return deaths_; }
   std::uint64_t ignored_acks() const { return ignored_acks_; }
+  inspect::LossWatch& losses() { return losses_; }
   void forget_lengths() {
     queues_.clear();
     changed_.clear();
@@ -69,6 +70,7 @@ class QueueWatch::OfLane {
   Period changed_in_;
   QueueId last_changed_;                 // consecutive changes mostly concern the same queue
   std::optional<runtime::Timer> timer_;  // made on the lane's reactor
+  inspect::LossWatch losses_;
   metrics::Deaths deaths_{};
   std::uint64_t ignored_acks_ = 0;
   BootTime next_ignored_acks_log_{0}, next_undecided_log_{0};
@@ -93,6 +95,7 @@ void QueueWatch::OfLane::on_applied(GroupId group, const queue::Effects& effects
     for (const queue::ChangedMessage& changed : effects.changed_messages)
       on_change(changed.message.queue);
     count_deaths(group, effects.died);
+    losses_.on_applied(effects);
     for (const queue::IgnoredAcks& acks : effects.ignored_acks)
       count_ignored(acks);
     for (QueueId queue : effects.undecided)
@@ -215,6 +218,11 @@ void QueueWatch::on_applied(GroupId group, const queue_group::QueueApplied& appl
     of_lanes_[lanes->index_of(group)]->on_applied(group, applied.queues);
 }
 
+void QueueWatch::on_letters(GroupId group, std::span<const queue_group::DeadLetterAnswer> answers) {
+  if (const cluster::Lanes* lanes = lanes_.load(std::memory_order_acquire))
+    of_lanes_[lanes->index_of(group)]->losses().on_letters(answers);
+}
+
 metrics::Reading<Length> QueueWatch::read(GroupId group, const queue::QueueCounts& counts,
                                           const metrics::Moments& moments) {
   return of_lanes_[lanes_.load()->index_of(group)]->read(counts, moments);
@@ -226,6 +234,10 @@ const metrics::Deaths& QueueWatch::deaths(std::size_t lane) const {
 
 std::uint64_t QueueWatch::ignored_acks(std::size_t lane) const {
   return of_lanes_[lane]->ignored_acks();
+}
+
+const inspect::LossWatch& QueueWatch::losses(std::size_t lane) const {
+  return of_lanes_[lane]->losses();
 }
 
 void QueueWatch::forget_lengths(std::size_t lane) {

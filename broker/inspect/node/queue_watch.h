@@ -6,9 +6,11 @@
 
 #include <atomic>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "broker/cluster/lane/lanes.h"
+#include "broker/inspect/node/ledger/loss_watch.h"
 #include "broker/metrics/counts.h"
 
 namespace warren {
@@ -27,6 +29,7 @@ class QueueWatch final : public queue_group::Observer {
   // These on the reactor of the lane with that index. REQUIRES: started.
   const metrics::Deaths& deaths(std::size_t lane) const;
   std::uint64_t ignored_acks(std::size_t lane) const;
+  const inspect::LossWatch& losses(std::size_t lane) const;
   void forget_lengths(std::size_t lane);
   // The queues that entries have changed since the last call. Some may be listed twice.
   std::vector<QueueId> take_changed(std::size_t lane);
@@ -37,6 +40,7 @@ class QueueWatch final : public queue_group::Observer {
   void on_applied(GroupId group, const queue_group::QueueApplied& applied) override;
   void on_sent(GroupId, const session::ToClient&) override {}
   void on_event(GroupId, const queue_group::Event&) override {}
+  void on_letters(GroupId group, std::span<const queue_group::DeadLetterAnswer> answers) override;
 
   std::vector<std::unique_ptr<OfLane>> of_lanes_;
   std::atomic<const cluster::Lanes*> lanes_{nullptr};  // set once the members above are initialized

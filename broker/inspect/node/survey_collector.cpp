@@ -20,7 +20,7 @@ namespace warren::inspect {
 
 namespace {
 
-constexpr std::size_t max_suspects = 100;  // each of long queues, redelivering queues and exchanges
+constexpr std::size_t max_suspects = 100;  // of each kind
 constexpr std::size_t queues_per_ms_of_reuse = 10, max_reuse_ms = 10'000;
 
 struct Suspect {
@@ -84,6 +84,26 @@ std::vector<DroppedMessages> worst_drops(const std::vector<Symptoms>& nodes) {
     suspects.push_back({key.first, count, all.size()});
     all.push_back({key.first, key.second, count});
   }
+  for (const std::size_t i : worst_suspects(std::move(suspects)))
+    worst.push_back(std::move(all[i]));
+  return worst;
+}
+
+// A queue that has changed its leader may be reported by both.
+std::vector<QueueLoss> worst_losses(const std::vector<Symptoms>& nodes) {
+  std::map<std::tuple<std::string_view, std::string_view, LossKind>, std::size_t> positions;
+  std::vector<QueueLoss> all, worst;
+  std::vector<Suspect> suspects;
+  for (const Symptoms& node : nodes)
+    for (const QueueLoss& row : node.losses) {
+      if (row.kind >= LossKind::count) continue;
+      const auto [at, is_new] = positions.try_emplace({row.vhost, row.queue, row.kind}, all.size());
+      if (is_new) {
+        suspects.push_back({row.vhost, 0, all.size()});
+        all.push_back(row);
+      }
+      all[at->second].messages = suspects[at->second].size += row.messages;
+    }
   for (const std::size_t i : worst_suspects(std::move(suspects)))
     worst.push_back(std::move(all[i]));
   return worst;
@@ -173,7 +193,8 @@ void SurveyCollector::ask_symptoms(const std::vector<SizeRow>& lengths) {
   add_worst_queues(*catalog_, lengths, notable_backlog, query.queues);
   gather_.counts<Symptoms>(query, [this, query](const std::vector<Symptoms>& nodes) mutable {
     survey_ = {.dropped = worst_drops(nodes),
-               .loads = group_loads(*catalog_, sum_by_queue(nodes, &Symptoms::publish_rates))};
+               .loads = group_loads(*catalog_, sum_by_queue(nodes, &Symptoms::publish_rates)),
+               .losses = worst_losses(nodes)};
     for (const Symptoms& node : nodes) {
       survey_.syncs.push_back(node.syncs);
       std::ranges::copy(node.unlimited, std::back_inserter(survey_.unlimited));

@@ -1,5 +1,7 @@
 #include "broker/inspect/node/symptoms.h"
 
+#include <algorithm>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -49,6 +51,7 @@ class SymptomWalk : public std::enable_shared_from_this<SymptomWalk> {
 void SymptomWalk::read_lane() {
   for (const QueueId id : query_.queues)
     if (const catalog::QueueInfo* info = catalog_of(lane()).queue(id)) read_consumers(*info);
+  std::ranges::move(counters_.watch.losses(index_).current(), std::back_inserter(found_.losses));
   if (index_ < counters_.contexts.size()) {
     read_drops();
     unread_ = traffic().queue_ids();

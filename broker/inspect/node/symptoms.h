@@ -2,6 +2,7 @@
 // and only unusual values are sent. Any thread; `done` runs on a reactor.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <vector>
@@ -18,6 +19,8 @@ struct Symptoms {
   std::vector<UnlimitedPrefetch> unlimited;  // only of the queues that the query names
   std::vector<DroppedMessages> dropped;
   RecentSyncs syncs;
+  static constexpr std::size_t positional_fields = 5;
+  std::vector<QueueLoss> losses = {};
 };
 
 void find_symptoms(Counters counters, Query query, RecentSyncs syncs,

@@ -15,6 +15,7 @@ std::string_view name_of(metrics::QueueType type);
 
 void add_node_families(Page& page, const Readings& readings);
 void add_queue_families(Page& page, const Readings& readings);
+void add_ledger_families(Page& page, const Readings& readings);
 void add_age_families(Page& page, const Readings& readings);
 void add_stream_families(Page& page, const Readings& readings);
 void add_kafka_families(Page& page, const Readings& readings);
@@ -30,6 +31,7 @@ inline void add_families(Page& page, const Readings& readings) {
   add_replication_families(page, readings);
   add_client_families(page, readings);
   add_queue_families(page, readings);
+  add_ledger_families(page, readings);
   add_age_families(page, readings);
   add_stream_families(page, readings);
   add_kafka_families(page, readings);

@@ -10,6 +10,8 @@
 
 #include "broker/base/clock.h"
 #include "broker/catalog/snapshot.h"
+#include "broker/inspect/ledger/ledger_row.h"
+#include "broker/inspect/ledger/queue_loss.h"
 #include "broker/inspect/link_problems.h"
 #include "broker/inspect/listings.h"
 #include "broker/inspect/log/log_state.h"
@@ -79,6 +81,27 @@ struct QueueReading {
   std::uint64_t ready_bytes = 0, unacknowledged_bytes = 0;
   std::uint64_t delayed = 0, dead = 0, delayed_bytes = 0;
   inspect::QueueAges ages{};
+};
+
+// A queue that this node leads, and whose ledger is known.
+struct LedgerReading {
+  const catalog::QueueInfo* info = nullptr;
+  inspect::LedgerRow ledger;
+};
+
+// The messages that have ended with deleted queues, in a group that this node leads.
+struct EndedReading {
+  std::string vhost;
+  GroupId group;
+  std::uint64_t messages = 0;
+};
+
+struct LedgerReadings {
+  // These two are filled only if the scrape lists objects.
+  std::vector<LedgerReading> queues;
+  std::vector<EndedReading> ended;
+  std::vector<inspect::QueueLoss> losses;
+  metrics::Counts<inspect::LossKind> lost;
 };
 
 // What this node's clients have done with a queue, wherever it is led.
@@ -184,6 +207,7 @@ struct Readings {
   std::vector<const catalog::QueueInfo*> followed_queues;  // led by another node
   metrics::Deaths deaths{};
   std::uint64_t ignored_acks = 0;
+  LedgerReadings ledgers;
   ClientReadings clients;
   StreamReadings streams;
   KafkaReadings kafka;

@@ -49,6 +49,8 @@ void Settlements::discard(QueueRecord& record, Removal reason, std::span<const M
     effects.settled.push_back({record.id, message.ordinal, message.id});
     release(record.id, message.id, effects);
   }
+  if (reason == Removal::damaged)
+    effects.damaged.insert(effects.damaged.end(), removed.size(), record.id);
   if (!removed.empty()) queues_.mark_changed(record.id);
 }
 

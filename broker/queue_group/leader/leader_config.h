@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 
 #include "broker/queue/dispatch/dispatcher_config.h"
 #include "broker/queue/stream/cleaning_schedule.h"
@@ -26,6 +27,7 @@ class Observer {
   virtual void on_applied(GroupId group, const QueueApplied& applied) = 0;
   virtual void on_sent(GroupId group, const session::ToClient& message) = 0;
   virtual void on_event(GroupId group, const Event& event) = 0;
+  virtual void on_letters(GroupId /*group*/, std::span<const DeadLetterAnswer> /*answers*/) {}
 };
 
 struct LeaderConfig {

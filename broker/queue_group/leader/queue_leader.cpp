@@ -199,6 +199,7 @@ void QueueLeader::on_unreadable(EntryIndex entry) {
 
 void QueueLeader::on_letters(std::span<const DeadLetterAnswer> answers, BootTime now) {
   wake();
+  if (group_.config.observer != nullptr) group_.config.observer->on_letters(group_.id, answers);
   for (const DeadLetterAnswer& answer : answers)
     letters_.feed().on_answer(answer, now);
   if (!holds_dead_letters()) entries_.add(letters_.feed().take_done());

@@ -12,10 +12,19 @@ namespace warren::service {
 namespace {
 constexpr std::size_t most_told_cycles = 1024;  // beyond this, cycles are reported again
 
+queue_group::DeadLetterObstacle obstacle_of(const queue_group::DeadLetterJob& job,
+                                            const AddressedLetter& to) {
+  using enum queue_group::DeadLetterObstacle;
+  if (job.reason == queue::DeathReason::undecided) return none;
+  if (!to.targets.empty()) return refused;
+  return to.cycles.empty() ? unroutable : cycle;
+}
+
 // The letter counts as lost until a queue has stored it.
 queue_group::DeadLetterAnswer first_answer(const queue_group::DeadLetterJob& job,
                                            const AddressedLetter& to) {
-  return {job.queue, job.number, to.found || !job.route.retained, job.reached, job.reached.empty()};
+  return {job.queue,   job.number,          to.found || !job.route.retained,
+          job.reached, job.reached.empty(), obstacle_of(job, to)};
 }
 
 // One full queue rejects the publish, although the others of its group have stored it.

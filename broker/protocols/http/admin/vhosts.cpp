@@ -60,6 +60,8 @@ json::object vhost_json(const inspect::Vhost& vhost, const Stats& stats) {
     states[node] = "nodedown";
   if (!stats.on) return out;
   put_lengths(out, vhost);
+  const std::optional<std::uint64_t> ended = vhost.messages_ended_with_queues;
+  out["messages_ended_with_queues"] = ended ? json::value(*ended) : json::value();
   put_length_details(out, vhost.lengths, stats.sampling.lengths);
   put_client_flow(out, vhost.flow, stats.sampling.flow);
   put_byte_counts(out, vhost.octets, stats.sampling.bytes);
@@ -73,6 +75,7 @@ awaitable<Response> get_vhosts(inspect::Inspector& inspector, Request request) {
   const auto stats = Stats::of(request, runtime::wall_ms_now(), rows.size());
   if (!stats) co_return stats.error();
   scope.sampling = stats->sampling;
+  scope.with_ledgers = true;
   if (stats->on && !rows.empty()) rows = co_await collect<inspect::Vhost>(inspector, scope);
   const Visible visible = co_await Visible::of(inspector, request);
   std::erase_if(rows, [&](const inspect::Vhost& row) {

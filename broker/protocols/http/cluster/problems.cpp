@@ -66,6 +66,7 @@ void restrict_survey(inspect::Survey& survey, const Visible& visible) {
   std::erase_if(survey.overdue.backlogs, is_hidden);
   std::erase_if(survey.overdue_totals, is_hidden);
   std::erase_if(survey.lags, is_hidden);
+  std::erase_if(survey.losses, is_hidden);
 }
 
 void observe_controls(const Context& context, const Visible& visible,

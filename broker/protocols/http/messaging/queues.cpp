@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "broker/base/done.h"
 #include "broker/catalog/failed_groups.h"
@@ -17,6 +18,7 @@
 #include "broker/config/values.h"
 #include "broker/inspect/control_problems.h"
 #include "broker/inspect/inspector.h"
+#include "broker/inspect/ledger/ledger_row.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/amqp_limits.h"
@@ -86,6 +88,22 @@ json::object definition_of(const inspect::Queue& queue) {
   return out;
 }
 
+json::value ledger_json(const inspect::LedgerRow& ledger) {
+  if (!ledger.is_known) return nullptr;
+  json::object out{{"opening", ledger.opening},
+                   {"received", ledger.received},
+                   {"present", ledger.present},
+                   {"acknowledged", ledger.acknowledged}};
+  const auto put = [](json::object& into, const std::vector<inspect::NamedCount>& counts) {
+    for (const auto& [name, count] : counts)
+      into[name] = count;
+  };
+  put(out["removed"].emplace_object(), ledger.removed_by_reason());
+  put(out["dead_lettered"].emplace_object(), ledger.dead_lettered_by_cause());
+  put(out, ledger.named_incidents());
+  return out;
+}
+
 json::object queue_json(const inspect::Queue& queue, const Stats& stats, bool detailed) {
   json::object out = definition_of(queue);
   put_queue_metrics(out, queue, stats, detailed);
@@ -115,6 +133,7 @@ awaitable<Response> one_queue(Context& context, Request request) {
   if (!stats) co_return stats.error();
   inspect::Scope scope(request.at("vhost"), stats->sampling);
   scope.with_ages = stats->on;
+  scope.with_ledgers = true;
   const inspect::QueueChoice choice = co_await visible_queues(inspector, request);
   QueuePage found = co_await page_of(inspector, scope, choice);
   if (found.rows.empty()) co_return not_found();
@@ -122,6 +141,7 @@ awaitable<Response> one_queue(Context& context, Request request) {
     if (const auto groups = co_await recent_group_survey(context))
       groups->add_lag(found.rows.front(), found.rows.front().id);
   json::object out = queue_json(found.rows.front(), *stats, true);
+  out["ledger"] = ledger_json(found.rows.front().more.ledger);
   if (stats->on) {
     scope.queue = request.at("name");
     json::array consumers;
@@ -154,6 +174,12 @@ bool names_only_totals(const ListQuery& query) {
 bool shows_lag(const ListQuery& query) {
   const std::string named = query.columns + "," + query.sort;
   return query.columns.empty() || named.contains("max_offset_lag") || named.contains("behind");
+}
+
+// A ledger adds about 25 fields to each row, so a listing has it only on request.
+bool shows_ledgers(const Request& request, const ListQuery& query) {
+  return request.query_value("ledger") == "true" || query.columns.contains("ledger") ||
+         query.sort.starts_with("ledger");
 }
 
 // The consumers of a folded topic are not the sum of its partitions'.
@@ -194,10 +220,14 @@ awaitable<Response> list_queues(Context& context, Request request, bool detailed
   }
   inspect::Scope scope(request.at("vhost"), stats->sampling);
   scope.with_ages = stats->on;
+  scope.with_ledgers = shows_ledgers(request, *query);
   auto selection = co_await await_value<inspect::QueueSelection>(
       [&](auto done) { inspector.select(scope, std::move(choice), std::move(done)); });
-  const auto json_of = [stats = *stats, detailed](const inspect::Queue& queue) {
-    return queue_json(queue, stats, detailed);
+  const auto json_of = [stats = *stats, detailed,
+                        with_ledgers = scope.with_ledgers](const inspect::Queue& queue) {
+    json::object out = queue_json(queue, stats, detailed);
+    if (with_ledgers) out["ledger"] = ledger_json(queue.more.ledger);
+    return out;
   };
   QueueListing listing{std::move(selection), chosen_early, *query, json_of};
   if (shows_lag(*query)) listing.complete = group_lag_adder(context);

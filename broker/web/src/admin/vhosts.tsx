@@ -28,6 +28,8 @@ interface Vhost extends Lengths {
   tracing: boolean;
   cluster_state: Record<string, string>;
   message_stats?: MessageStats;
+  /** Null if it is unknown. */
+  messages_ended_with_queues?: number | null;
 }
 
 const columns: Column<Vhost>[] = [
@@ -196,6 +198,11 @@ export function VhostPage({ name }: { name: string }) {
             <LengthsChart lengths={vhost} actions={<RangePicker />} />
           </div>
           <StorageCard vhost={name} />
+          <Card title="Deleted queues">
+            <Facts
+              values={{ "Messages ended with them": vhost.messages_ended_with_queues ?? null }}
+            />
+          </Card>
           {isAdministrator() && <PermissionLists owner="vhost" name={name} />}
           <NodeStates {...vhost} />
         </>

@@ -23,6 +23,7 @@ import { useAccess } from "../session/access";
 import { LagNotice } from "../streams/lag";
 import { OffsetsTab, PublishersTab } from "../streams/tabs";
 import { formatBytes, formatCount, formatSeconds, formatUnixTime } from "../text/format";
+import { LedgerTab } from "./LedgerTab";
 import { type Queue, queueFeatures, queuePath } from "./model";
 import { PauseNotice, pauseFields, QueueState } from "./pause";
 import { QueueActions } from "./QueueActions";
@@ -34,7 +35,7 @@ const columns = [
   "messages,messages_ready,messages_unacknowledged,messages_delayed,message_bytes,message_bytes_delayed",
   "message_stats,messages_ready_details,messages_unacknowledged_details",
   "oldest_ready_age_seconds,oldest_unacknowledged_age_seconds,head_message_timestamp",
-  "first_offset,last_offset,max_offset_lag,behind",
+  "first_offset,last_offset,max_offset_lag,behind,ledger",
   ...pauseFields,
 ].join();
 
@@ -186,6 +187,7 @@ export function QueuePage(id: InVhost) {
                 <MessageBrowser queue={queue} mayMove={mayPublish && queue.type !== "stream"} />
               ),
               Search: access.read && !queue.exclusive && <MessageSearch queue={queue} />,
+              Ledger: <LedgerTab ledger={queue.ledger} />,
               Consumers: (
                 <ConsumersCard field="queue.name" owner={id} ofStream={queue.type === "stream"} />
               ),

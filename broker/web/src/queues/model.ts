@@ -2,6 +2,20 @@ import type { FieldTable, InVhost, Lengths, MessageStats } from "../api/types";
 import { encoded } from "../browser/location";
 import type { Suggestion } from "../forms/TableField";
 
+/** opening + received = present + acknowledged + the sum of removed */
+export interface Ledger {
+  opening: number;
+  received: number;
+  present: number;
+  acknowledged: number;
+  removed: Record<string, number>;
+  dead_lettered: Record<string, number>;
+  refused: number;
+  duplicates: number;
+  dead_letters_lost: number;
+  dead_letters_purged: number;
+}
+
 /** The counts are missing while the queue has no leader. */
 export interface Queue extends InVhost, Lengths {
   type: string;
@@ -34,6 +48,8 @@ export interface Queue extends InVhost, Lengths {
   oldest_unacknowledged_age_seconds?: number | null;
   head_message_timestamp?: number | null;
   message_stats?: MessageStats;
+  /** Null if it is unknown. Listings omit it. */
+  ledger?: Ledger | null;
   /** Only a stream has these. The offsets are null while it is empty. */
   first_offset?: number;
   last_offset?: number;
