@@ -25,8 +25,12 @@ std::optional<Topic> guarded_topic(const Snapshot& catalog, std::string_view vho
   const ExchangeInfo* info = record == nullptr ? nullptr : catalog.exchange(vhost, exchange);
   if (info == nullptr) return std::nullopt;
   const Argument* mark = find_argument(info->arguments, guarded_topic_argument);
-  if (mark == nullptr || mark->value != "true") return std::nullopt;
-  return Topic(catalog, *record);
+  const Topic topic(catalog, *record);
+  if (mark != nullptr && mark->value == "true") return topic;
+  // Only CreateTopic sets a default retention, and exports and backups keep it.
+  if (catalog.allows(unmarked_topics_level) && topic.definition().default_retention_ms)
+    return topic;
+  return std::nullopt;
 }
 
 std::vector<Pattern> outsider_patterns(const Snapshot& catalog, const CreateTopic& topic) {

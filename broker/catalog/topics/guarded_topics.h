@@ -1,6 +1,6 @@
-// A topic is guarded if its exchange has the argument below. The exchange then stands for exactly
-// the topic's partitions, for permissions and for deletion. Pure: any thread.
-// docs/internals/decisions/0064-a-topic-is-one-object.md.
+// A topic is guarded if it was created as a Kafka topic, or its exchange has the argument below.
+// The exchange then stands for exactly the topic's partitions, for permissions and for deletion.
+// Pure: any thread. docs/internals/decisions/0064-a-topic-is-one-object.md.
 #pragma once
 
 #include <optional>
@@ -9,6 +9,7 @@
 
 #include "broker/base/error.h"
 #include "broker/base/pattern.h"
+#include "broker/catalog/level_6.h"
 #include "broker/catalog/levels.h"
 #include "broker/catalog/topics/topic_commands.h"
 #include "broker/catalog/topics/topic_directory.h"
@@ -17,6 +18,8 @@ namespace warren::catalog {
 
 // From this level on, CreateTopic sets the argument.
 constexpr Level guarded_topics_level{5};
+// From this level on, a topic that was created without the argument is guarded too.
+constexpr Level unmarked_topics_level = level_6;
 inline constexpr std::string_view guarded_topic_argument = "x-kafka-topic";
 
 std::optional<Topic> guarded_topic(const Snapshot& catalog, std::string_view vhost,

@@ -206,6 +206,16 @@ TEST_F(Topics, OnlyATopicThatIsCreatedAtLevel5IsGuarded) {
   EXPECT_TRUE(guarded_topic(now(), "/", "new"));
 }
 
+TEST_F(Topics, AnOlderKafkaTopicIsGuardedFromLevel6) {
+  ok(CreateTopic{"/", "kafka", 1, {.default_retention_ms = -1}});
+  ok(CreateTopic{"/", "super-stream"});
+  ok(RaiseLevel{guarded_topics_level});
+  EXPECT_FALSE(guarded_topic(now(), "/", "kafka"));
+  ok(RaiseLevel{unmarked_topics_level});
+  EXPECT_TRUE(guarded_topic(now(), "/", "kafka"));
+  EXPECT_FALSE(guarded_topic(now(), "/", "super-stream"));
+}
+
 TEST_F(Topics, ADeclarationIsRefusedIfItsTargetHasBecomeATopic) {
   ok(RaiseLevel{guarded_topics_level});
   const Error error = unchecked_route_error();
