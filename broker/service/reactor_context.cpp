@@ -2,6 +2,7 @@
 
 #include <random>
 #include <utility>
+#include "broker/catalog/missed_closings.h"
 #include "broker/service/client.h"
 #include "broker/service/consume/pull/pulling_groups.h"
 #include "broker/service/log/converter.h"
@@ -9,6 +10,17 @@
 #include "broker/service/storage_limit/storage_accounts.h"
 
 namespace warren::service {
+
+namespace {
+
+bool is_closed_by(const catalog::MissedClosing& closing, const Client& client) {
+  if (client.kind() == Client::Kind::internal) return false;
+  if (closing.kind == "user") return client.login().user().name == closing.name;
+  if (closing.kind == "vhost") return client.login().vhost() == closing.name;
+  return closing.kind == "connection" && client.name() == closing.name;
+}
+
+}  // namespace
 
 std::shared_ptr<StorageAccounts> make_storage_accounts() {
   return std::make_shared<StorageAccounts>();
@@ -88,7 +100,10 @@ std::vector<Client*> ReactorContext::clients() const {
 void ReactorContext::add(Client& client) {
   if (const auto* real = dynamic_cast<runtime::Reactor*>(&reactor())) real->assert_here();
   traffic_->set_time(reactor().wall_ms());
-  if (clients_.empty()) ticker_.start_every(settings().tick, [this] { tick(); });
+  if (clients_.empty()) {
+    ticker_.start_every(settings().tick, [this] { tick(); });
+    closings_catalog_ = definitions().catalog();
+  }
   clients_[client.key()] = {&client};
   if (client.kind() == Client::Kind::connection) ++common_->connections;
 }
@@ -97,13 +112,32 @@ void ReactorContext::remove(const Client& client) {
   if (clients_.erase(client.key()) == 0) return;
   if (client.kind() == Client::Kind::connection) --common_->connections;
   if (client.login().is_connection()) traffic_->count(metrics::Churn::connection_closed);
-  if (clients_.empty()) ticker_.cancel();
+  if (!clients_.empty()) return;
+  ticker_.cancel();
+  closings_catalog_.reset();
+}
+
+void ReactorContext::apply_missed_closings() {
+  if (!closings_catalog_ || closings_catalog_ == definitions().catalog()) return;
+  const auto current = definitions().catalog();
+  const auto before = std::exchange(closings_catalog_, current);
+  const auto apply = [this](const catalog::ParameterInfo* was, const catalog::ParameterInfo* is) {
+    // A snapshot replaces every parameter, also with the same value.
+    if (is == nullptr || (was != nullptr && was->value == is->value)) return;
+    const auto closing = catalog::missed_closing_of(*is);
+    if (!closing || closing->node != definitions().self()) return;
+    for (Client* client : clients())
+      if (is_closed_by(*closing, *client))
+        client->end({ReplyCode::connection_forced, std::string(closing->reason)});
+  };
+  current->parameters().for_each_change(before->parameters(), apply);
 }
 
 // Iterates over a copy, because a client may unregister during its tick.
 void ReactorContext::tick() {
   const BootTime now = reactor().now();
   traffic_->set_time(reactor().wall_ms());
+  apply_missed_closings();
   std::vector<Client*> due;
   for (const auto& [key, tracked] : clients_)
     if (now >= tracked.next_tick) due.push_back(tracked.client);

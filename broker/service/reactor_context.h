@@ -124,6 +124,9 @@ class ReactorContext {
   std::uint32_t node_connection_count() const { return common_->connections.load(); }
   void add(Client& client);
   void remove(const Client& client);
+  // Ends the connections that an operator has closed while this node did not answer. It does
+  // nothing unless the catalog has changed.
+  void apply_missed_closings();
 
  private:
   void tick();
@@ -137,6 +140,8 @@ class ReactorContext {
   };
   boost::container::flat_map<std::uint64_t, Tracked> clients_;
   runtime::Timer ticker_;
+  // Its missed closings are applied, or older than all clients. Null without clients.
+  std::shared_ptr<const catalog::Snapshot> closings_catalog_;
   MemoryWaiters memory_waiters_;
   Interceptor interceptor_;
   std::shared_ptr<Converter> converter_;  // null until it is needed

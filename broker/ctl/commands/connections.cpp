@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <boost/json/serialize.hpp>
 #include <cstdio>
 #include <set>
 #include <thread>
@@ -18,21 +19,37 @@ Call closing_call(const Options& options, const std::string& name) {
           ""};
 }
 
-// A node that is declared dead keeps its clients if it is only cut off. That is no error, because
-// it cannot be told from a machine that is switched off.
-void warn_of_down_nodes(const Options& options) {
+std::string node_in(const std::string& warning) {
+  return warning.substr(0, warning.find(" did not answer"));
+}
+
+std::set<std::string> down_nodes(const Options& options) {
+  std::set<std::string> names;
   const boost::json::value nodes = peek(options, "/api/nodes?columns=name,running");
   for (const boost::json::value& node : items_of(nodes))
-    if (display_text(node, "running") == "false")
-      fmt::print(stderr,
-                 "Warning: {} is down. If it only hangs or is cut off, its connections are still "
-                 "open, so run the command again when it is back\n",
-                 cell_text(boost::json::value(display_text(node, "name"))));
+    if (display_text(node, "running") == "false") names.insert(display_text(node, "name"));
+  return names;
+}
+
+// Returns false unless these nodes will close their matching connections when they are back.
+bool close_on_return(const Options& options, const std::set<std::string>& nodes,
+                     std::string_view field, const std::string& value) {
+  const boost::json::object body{{"nodes", boost::json::array(nodes.begin(), nodes.end())},
+                                 {field, value},
+                                 {"reason", options.arguments.back()}};
+  const auto reply =
+      ask(options.target, {"POST", "/api/warren/missed-closings", boost::json::serialize(body)},
+          options.timeout);
+  return reply && reply->status == 204;
 }
 
 // Closes the connections whose `field` has that value. One that has already closed counts too.
 int close_many(const Options& options, std::string_view field, const std::string& value) {
-  std::set<std::string> warnings;  // each begins with the name of a node that did not answer
+  // This comes first, so that a node that returns meanwhile is included. One that is declared dead
+  // keeps its clients if it is only cut off, which cannot be told from a machine that is off.
+  const std::set<std::string> down =
+      field == "node" ? std::set<std::string>() : down_nodes(options);
+  std::set<std::string> warnings, of_closings;
   const Answer all = request(options, {"GET", "/api/connections", ""}, {}, warnings);
   if (!all) return all.error();
   const std::int64_t limit = options.number("--limit", 0);
@@ -42,18 +59,33 @@ int close_many(const Options& options, std::string_view field, const std::string
     if (display_text(connection, field) != value || (limit > 0 && closed == limit)) continue;
     if (closed++ > 0) std::this_thread::sleep_for(delay);
     const Call call = closing_call(options, display_text(connection, "name"));
-    if (const int code = code_of(request(options, call, {"gone", exit_ok}, warnings))) return code;
+    if (const int code = code_of(request(options, call, {"gone", exit_ok}, of_closings)))
+      return code;
   }
+  // Unlike the listing, a request to close also names the nodes that are declared dead.
+  for (const std::string& warning : of_closings)
+    if (!down.contains(node_in(warning))) warnings.insert(warning);
   if (limit > 0 && closed == limit) warnings.clear();
-  if (field == "node")
-    std::erase_if(warnings,
-                  [&](const std::string& text) { return !text.starts_with(value + " "); });
-  if (!warnings.empty())
-    return report(options, exit_unavailable,
-                  fmt::format("{} connections were closed, but others may still be open: {}. Run "
-                              "the command again when the node answers",
-                              closed, fmt::join(warnings, "; ")));
-  if (field != "node") warn_of_down_nodes(options);
+  std::set<std::string> silent, missed = down;
+  for (const std::string& warning : warnings)
+    if (field != "node" || node_in(warning) == value) silent.insert(node_in(warning));
+  missed.insert(silent.begin(), silent.end());
+  const std::string_view next = !missed.empty() && limit == 0 && field != "node" &&
+                                        close_on_return(options, missed, field, value)
+                                    ? "They are closed when the node is back"
+                                    : "Run the command again when the node is back";
+  for (const std::string& node : down)
+    if (!silent.contains(node))
+      fmt::print(stderr,
+                 "Warning: {} is down. If it only hangs or is cut off, its connections are still "
+                 "open. {}\n",
+                 cell_text(boost::json::value(node)), next);
+  if (!silent.empty())
+    return report(
+        options, exit_unavailable,
+        fmt::format("{} connections were closed, but others may still be open: {} did not "
+                    "answer. {}",
+                    closed, fmt::join(silent, " and "), next));
   return tell(options, fmt::format("Closed {} connections", closed), {{"closed", closed}});
 }
 

@@ -36,7 +36,7 @@ def test_responses_about_clients_name_a_frozen_node(nodes, flags):
         assert f"Warning: {warning}" in one.ctl("close_connection", "unknown", "why", code=65)
 
 
-def test_closing_fails_while_a_frozen_node_keeps_connections_of_the_user(nodes, flags):
+def test_a_frozen_node_closes_the_connections_of_the_user_when_it_is_back(nodes, flags):
     one, _, three = nodes
     await_complete_listing(one)
     connections = [connect_without_heartbeats(node) for node in (one, three)]
@@ -44,6 +44,7 @@ def test_closing_fails_while_a_frozen_node_keeps_connections_of_the_user(nodes, 
     with frozen(three, flags):
         said = one.ctl(*CLOSE, code=69)
         assert warning in said and "1 connections were closed" in said
+        assert "closed when the node is back" in said
         with pytest.raises(pika.exceptions.ConnectionClosedByBroker):
             connections[0].channel()
         wait_until(lambda: not api(one).get("connections"), what="the connection to end")
@@ -52,9 +53,8 @@ def test_closing_fails_while_a_frozen_node_keeps_connections_of_the_user(nodes, 
         with pytest.raises(pika.exceptions.ConnectionClosedByBroker):
             another.channel()
         one.ctl("close_all_connections", "--global", "only this node's")
-    await_complete_listing(one)
-    assert connections[1].channel().is_open
-    assert "Closed 1 connections" in one.ctl(*CLOSE)
+    with pytest.raises(pika.exceptions.ConnectionClosedByBroker, match="a leaked password"):
+        connections[1].sleep(60)
 
 
 def test_closing_succeeds_with_a_warning_if_nodes_are_down(nodes):
@@ -65,5 +65,6 @@ def test_closing_succeeds_with_a_warning_if_nodes_are_down(nodes):
     await_complete_listing(one)
     said = one.ctl(*CLOSE)
     assert "Closed" in said and f"Warning: {three.name} is down" in said
+    assert "Run the command again" in said
     answer = api(one).ask("DELETE", "connections/username/guest")
     assert answer.status == 204 and f"{three.name} did not answer" in str(answer.warnings)

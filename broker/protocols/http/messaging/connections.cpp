@@ -8,18 +8,24 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "broker/catalog/missed_closings.h"
 #include "broker/inspect/amqp10_rows.h"
 #include "broker/inspect/inspector.h"
+#include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/background_listing.h"
+#include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/context.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/messaging/arguments.h"
+#include "broker/protocols/http/messaging/record_closing.h"
 #include "broker/protocols/http/messaging/unanswered_nodes.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
@@ -179,6 +185,20 @@ awaitable<Response> get_amqp10_sessions(inspect::Inspector& inspector, Request r
   co_return co_await list_aside(inspector, request, std::move(sessions), amqp10_session_json);
 }
 
+// `nodes` must be from before the request to close, so that a node that has returned meanwhile
+// counts too. One that is declared dead keeps its clients if it is only cut off.
+awaitable<Response> close_on_return(Context& context, std::vector<inspect::Liveness> nodes,
+                                    UnansweredNodes unanswered, catalog::MissedClosing closing,
+                                    Response response) {
+  for (const inspect::Liveness& node : nodes)
+    if (!node.running) unanswered.add(node.node);
+  const Result<void> recorded = co_await record_closing(context, unanswered.names(), closing);
+  co_return unanswered.add_warnings(
+      std::move(response), recorded
+                               ? "it applies the request when it is back"
+                               : "repeat the request when it is back: " + recorded.error().text);
+}
+
 awaitable<Response> delete_connection(Context& context, Request request) {
   if (!request.is_administrator()) {
     // Connections to different nodes may have the same name, and all of them would be closed.
@@ -188,13 +208,17 @@ awaitable<Response> delete_connection(Context& context, Request request) {
     if (named.empty() || !std::ranges::all_of(named, is_own))
       co_return not_authorised("Not administrator user");
   }
-  const std::string reason = reason_of(request);
+  const std::string name = request.at("name"), reason = reason_of(request);
+  const auto nodes = co_await collect<inspect::Liveness>(context.inspector, "");
   UnansweredNodes unanswered;
   const bool found = co_await await_value<bool>([&](auto done) {
-    context.close_connection(request.at("name"), reason, copyable(std::move(done)),
-                             unanswered.recorder());
+    context.close_connection(name, reason, copyable(std::move(done)), unanswered.recorder());
   });
-  co_return found ? Response{204, nullptr} : unanswered.add_warnings(not_found());
+  if (found) co_return Response{204, nullptr};
+  if (!request.is_administrator()) co_return unanswered.add_warnings(not_found());
+  co_return co_await close_on_return(context, nodes, unanswered,
+                                     {.kind = "connection", .name = name, .reason = reason},
+                                     not_found());
 }
 
 awaitable<Response> delete_stream_connection(Context& context, Request request) {
@@ -213,18 +237,39 @@ awaitable<Response> delete_stream_connection(Context& context, Request request) 
 awaitable<Response> delete_connections_of_user(Context& context, Request request) {
   if (!request.is_administrator() && request.user.name != request.at("user"))
     co_return not_authorised("Not administrator user");
-  // This comes first, so that a node that returns during the request is named too.
+  const std::string user = request.at("user"), reason = reason_of(request);
   const auto nodes = co_await collect<inspect::Liveness>(context.inspector, "");
   UnansweredNodes unanswered;
   co_await await_value<bool>([&](auto done) {
-    context.close_connections_of(request.at("user"), reason_of(request),
-                                 std::bind_front(copyable(std::move(done)), true),
+    context.close_connections_of(user, reason, std::bind_front(copyable(std::move(done)), true),
                                  unanswered.recorder());
   });
-  // A node that is declared dead keeps its clients if it is only cut off.
-  for (const inspect::Liveness& node : nodes)
-    if (!node.running) unanswered.add(node.node);
-  co_return unanswered.add_warnings({204, nullptr});
+  co_return co_await close_on_return(
+      context, nodes, unanswered, {.kind = "user", .name = user, .reason = reason}, {204, nullptr});
+}
+
+// For warrenctl, which closes the connections of the other nodes one by one.
+awaitable<Response> post_missed_closing(Context& context, Request request) {
+  const json::value body = json_util::parsed(request.body);
+  const std::string user = json_util::text_at(body, "user"),
+                    vhost = json_util::text_at(body, "vhost"),
+                    reason = json_util::text_at(body, "reason");
+  if (!request.is_administrator() && (user.empty() || request.user.name != user))
+    co_return not_authorised("Not administrator user");
+  std::set<std::string> nodes;
+  for (const json::value& node : json_util::items_at(body, "nodes"))
+    if (node.is_string()) nodes.emplace(node.get_string());
+  constexpr std::size_t longest_text = 4096;
+  if (nodes.empty() || user.empty() == vhost.empty() ||
+      user.size() + vhost.size() + reason.size() > longest_text)
+    co_return bad_request(
+        "a closing needs 'nodes', and either 'user' or 'vhost'. Together with its "
+        "'reason', that name may have 4096 bytes");
+  const Result<void> recorded = co_await record_closing(context, std::move(nodes),
+                                                        {.kind = user.empty() ? "vhost" : "user",
+                                                         .name = user.empty() ? vhost : user,
+                                                         .reason = reason});
+  co_return recorded ? Response{204, nullptr} : refusal(recorded.error());
 }
 
 }  // namespace
@@ -251,6 +296,7 @@ std::span<const Route> connection_routes() {
       {"GET", "vhosts/:vhost/connections", get_connections, Access::vhost},
       {"DELETE", "connections/:name", delete_connection, Access::login},
       {"DELETE", "connections/username/:user", delete_connections_of_user, Access::login},
+      {"POST", "warren/missed-closings", post_missed_closing, Access::login},
       {"GET", "stream/connections", get_connections, Access::login},
       {"GET", "stream/connections/:vhost", get_connections, Access::visible_vhost},
       {"GET", "stream/connections/:vhost/:name", get_connections, Access::any_vhost},

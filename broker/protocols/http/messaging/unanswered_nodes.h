@@ -5,6 +5,7 @@
 
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/inspect/scope.h"
@@ -19,12 +20,14 @@ class UnansweredNodes {
     return [this](const std::vector<std::string>& names) { names_ = {names.begin(), names.end()}; };
   }
   void add(const std::string& name) { names_.insert(name); }
+  const std::set<std::string>& names() const { return names_; }
 
   // Each warning begins with the node's name, which warrenctl relies on.
-  Response add_warnings(Response response) const {
+  Response add_warnings(Response response,
+                        std::string_view result = "its clients are not included") const {
     for (const std::string& name : names_)
       response.headers.emplace_back(warning_header,
-                                    name + " did not answer, so its clients are not included");
+                                    name + " did not answer, so " + std::string(result));
     return response;
   }
 

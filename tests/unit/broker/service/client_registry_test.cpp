@@ -5,6 +5,7 @@
 #include <future>
 #include <optional>
 
+#include "broker/catalog/missed_closings.h"
 #include "tests/support/fake_connection.h"
 #include "tests/support/fake_door.h"
 #include "tests/support/guests.h"
@@ -85,6 +86,28 @@ TEST_F(ClientRegistryTest, ClosesOneConnectionByName) {
   EXPECT_TRUE(close(&ClientRegistry::close_by_name, "b"));
   EXPECT_EQ(b_->ended, "CONNECTION_FORCED - why");
   EXPECT_EQ(a_->ended, "");
+}
+
+TEST_F(ClientRegistryTest, AppliesEachClosingThatThisNodeHasMissedOnce) {
+  list();  // the logins complete
+  first_door_.run([this] {
+    first_door_.apply(catalog::RaiseLevel{catalog::missed_closings_level});
+    const auto ends = [this](const catalog::MissedClosing& closing) {
+      first_door_.apply(catalog::parameter_of(closing));
+      contexts_.all()[0]->apply_missed_closings();
+      return std::exchange(a_->ended, "");
+    };
+    const NodeId self = first_door_.self();
+    EXPECT_EQ(ends({NodeId(2), "user", "guest", "why"}), "");
+    EXPECT_EQ(ends({self, "user", "limited", "why"}), "");
+    EXPECT_EQ(ends({self, "vhost", "guest", "why"}), "");
+    EXPECT_EQ(ends({self, "user", "guest", "a b/c"}), "CONNECTION_FORCED - a b/c");
+    // A snapshot also replaces the parameter with an equal one.
+    EXPECT_EQ(ends({self, "user", "guest", "a b/c"}), "");
+    EXPECT_NE(ends({self, "user", "guest", "a b/c", CatalogIndex(9)}), "");
+    EXPECT_EQ(ends({self, "connection", "a", ""}), "CONNECTION_FORCED - ");
+    EXPECT_EQ(request_->ended, "");
+  });
 }
 
 TEST_F(ClientRegistryTest, ClosesAUsersConnectionsButNotItsRequests) {
