@@ -13,7 +13,8 @@
 namespace warren::auth {
 
 enum class Access : std::uint8_t { configure, write, read };
-enum class Resource : std::uint8_t { vhost, exchange, queue, topic };
+// An Authorizer is never asked about the last two: see permission_name.h.
+enum class Resource : std::uint8_t { vhost, exchange, queue, topic, kafka_group, transactional_id };
 // `unavailable`: the server gave no answer, which says nothing about the user's permissions.
 enum class Decision : std::uint8_t { allowed, refused, unavailable };
 

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/auth/permission_name.h"
 #include "broker/base/pattern.h"
 #include "broker/catalog/arguments.h"
 #include "broker/protocols/http/awaitables.h"
@@ -142,9 +143,12 @@ boost::asio::awaitable<Decision> may_access(const catalog::Snapshot& catalog,
   if (user.name.empty()) co_return Decision::allowed;  // the node itself
   if (user.authorizer && !request.authorized_vhosts) co_return Decision::unavailable;
   if (!may_use(catalog, request, vhost)) co_return Decision::refused;
+  name = auth::permission_name(resource, name);
   if (user.authorizer)
-    co_return co_await evictable(request.set_evictable,
-                                 ask_authorizer(*user.authorizer, {vhost, resource, access, name}));
+    co_return co_await evictable(
+        request.set_evictable,
+        ask_authorizer(*user.authorizer,
+                       {vhost, auth::resource_for_authorizer(resource), access, name}));
   const catalog::PermissionInfo& permission = *catalog.permission(user.name, vhost);
   const std::string& pattern = access == auth::Access::read    ? permission.read
                                : access == auth::Access::write ? permission.write

@@ -1,5 +1,7 @@
 #include "broker/protocols/kafka/permission_check.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <memory>
@@ -7,8 +9,11 @@
 #include <string>
 #include <utility>
 
+#include "broker/auth/permission_name.h"
+#include "broker/base/utf8.h"
 #include "broker/catalog/account_ids.h"
 #include "broker/catalog/topics/topic_directory.h"
+#include "broker/runtime/log.h"
 
 namespace warren::kafka {
 
@@ -137,7 +142,37 @@ class PermissionWait final : public ConnectionPart {
   BootTime deadline_ = never;
 };
 
+struct LoggedRefusals final : ConnectionPart {
+  static constexpr std::size_t limit = 8;
+
+  explicit LoggedRefusals(ConnectionContext& /*context*/) {}
+
+  std::vector<std::string> texts;
+};
+
 }  // namespace
+
+std::string missing_permission(const ConnectionContext& context, const Permission& permission) {
+  const std::string_view right =
+      permission.right == Right::configure                                 ? "configure"
+      : permission.right == Right::write || permission.right == Right::any ? "write"
+                                                                           : "read";
+  // A client can send longer names than a group or a transactional id may have.
+  constexpr std::size_t longest_name = 1024;
+  const std::string_view name = utf8_prefix(permission.name, longest_name);
+  return fmt::format("user '{}' needs {} permission on '{}' in vhost '{}'",
+                     context.client.login().user().name, right,
+                     auth::permission_name(permission.resource, name), context.vhost());
+}
+
+void log_missing_permission(ConnectionContext& context, const Permission& permission) {
+  std::vector<std::string>& logged = context.part<LoggedRefusals>().texts;
+  if (logged.size() == LoggedRefusals::limit) return;
+  std::string text = missing_permission(context, permission);
+  if (std::ranges::count(logged, text) > 0) return;
+  runtime::log_warning("connection {}: a request is refused: {}", context.client.name(), text);
+  logged.push_back(std::move(text));
+}
 
 void check_permissions(ConnectionContext& context, std::span<const Permission> permissions,
                        std::function<void(const Verdicts&)> then) {

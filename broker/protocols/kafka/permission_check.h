@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -45,6 +46,11 @@ using Verdicts = std::vector<Verdict>;
 // run if the connection closes first.
 void check_permissions(ConnectionContext& context, std::span<const Permission> permissions,
                        std::function<void(const Verdicts&)> then);
+
+// For a permission on a group or a transactional id that is denied: says which one is missing.
+std::string missing_permission(const ConnectionContext& context, const Permission& permission);
+// Logs that text for the first few of a connection, because most responses have no room for it.
+void log_missing_permission(ConnectionContext& context, const Permission& permission);
 
 // True if the current request has waited for Settings::authorizer_time_limit. Its permissions that
 // were undecided by then are unavailable.

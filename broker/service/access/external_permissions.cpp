@@ -160,9 +160,16 @@ void ExternalPermissions::on_tick(BootTime now) {
   if (answers_.empty()) answers_.shrink_to_fit();
 }
 
+bool ExternalPermissions::take_recheck() {
+  if (now_ < recheck_at_) return false;
+  recheck_at_ = now_ + recheck_period_;
+  return true;
+}
+
 void ExternalPermissions::replace_authorizer(std::shared_ptr<auth::Authorizer> authorizer) {
   authorizer_ = std::move(authorizer);
   ++generation_;
+  recheck_at_ = now_;
   grants_.clear();
   answers_.clear();
 }

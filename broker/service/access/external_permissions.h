@@ -11,7 +11,9 @@
 // Owned by the client's Permissions; lives on its reactor.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -32,6 +34,10 @@ namespace warren::service {
 
 // Whether access was denied only because the authorizer's server is unavailable.
 bool is_due_to_outage(const Error& error);
+// Whether the result of a repeated check ends what an earlier one has granted.
+inline bool is_revocation(const Result<void>& allowed) {
+  return !allowed && !is_due_to_outage(allowed.error());
+}
 
 class ExternalPermissions {
  public:
@@ -41,7 +47,9 @@ class ExternalPermissions {
       : reactor_(reactor),
         authorizer_(std::move(authorizer)),
         grants_(limits, std::move(shared_usage)),
-        now_(reactor.now()) {}
+        now_(reactor.now()),
+        recheck_period_(std::max<Milliseconds>(limits.lifetime / 4, std::chrono::seconds(1))),
+        recheck_at_(now_ + recheck_period_) {}
 
   // REQUIRES: all requests for queues, exchanges and topics name the same vhost.
   bool allows(const auth::AccessRequest& request);
@@ -57,6 +65,9 @@ class ExternalPermissions {
   BootTime now() const { return now_; }
   // Changes with each replace_authorizer().
   std::uint64_t generation() const { return generation_; }
+  // A server does not report its changes, so permissions in continuous use are checked several
+  // times in a grant's lifetime. Returns true once for each of these, and for a new authorizer.
+  bool take_recheck();
   // Forgets all decisions. Callers that are waiting keep their place.
   void replace_authorizer(std::shared_ptr<auth::Authorizer> authorizer);
 
@@ -88,6 +99,8 @@ class ExternalPermissions {
   std::vector<Answer> answers_;  // the oldest first
   std::string key_;              // reused, so that a message costs no allocation
   BootTime now_;
+  const Milliseconds recheck_period_;
+  BootTime recheck_at_;
   std::deque<std::function<void()>> waiting_;
   int requests_in_a_row_ = 0;  // by the first waiting caller
   int renewals_ = 0;           // that are pending

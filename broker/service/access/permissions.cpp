@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/auth/permission_name.h"
 #include "broker/catalog/account_ids.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/topics/guarded_topics.h"
@@ -44,23 +45,56 @@ void Permissions::refresh(const catalog::Snapshot& catalog) {
   if (loaded_ && catalog.index() == index_) return;
   loaded_ = true;
   index_ = catalog.index();
+  refresh_bound_topics(catalog);
   const catalog::PermissionInfo* info = catalog.permission(user_, vhost_);
-  std::array<std::string, 3> texts;
+  std::array<std::string_view, 3> texts;
   if (user_.empty()) texts.fill(".*");  // the node itself
   if (info != nullptr && catalog::is_same_user(catalog, user_, seen_at_) &&
       catalog::is_same_vhost(catalog, vhost_, seen_at_))
     texts = {info->configure, info->write, info->read};
-  if (patterns_ && patterns_->texts == texts) return;
-  patterns_.emplace().texts = std::move(texts);
+  if (patterns_ && std::ranges::equal(patterns_->texts, texts)) return;
+  ++version_;
+  std::ranges::copy(texts, patterns_.emplace().texts.begin());
   std::ranges::transform(patterns_->texts, patterns_->compiled.begin(), compile);
   answers_.clear();
   partitions_.reset();
   next_answer_ = 0;
 }
 
+std::string_view Permissions::topic_read_pattern(const catalog::Snapshot& catalog,
+                                                 std::string_view exchange) const {
+  const catalog::TopicPermissionInfo* info = catalog.topic_permission(user_, vhost_, exchange);
+  return info != nullptr ? std::string_view(info->read) : ".*";
+}
+
+void Permissions::refresh_bound_topics(const catalog::Snapshot& catalog) {
+  // The checks of the next version add the entries that are still needed.
+  const auto is_outdated = [&](const auto& bound) {
+    return catalog.exchange(vhost_, bound.first) == nullptr ||
+           topic_read_pattern(catalog, bound.first) != bound.second;
+  };
+  if (std::erase_if(bound_topics_, is_outdated) > 0) ++version_;
+}
+
+std::uint64_t Permissions::version(const catalog::Snapshot& catalog) {
+  if (!external_)
+    refresh(catalog);
+  else if (external_->take_recheck())
+    ++version_;
+  return version_;
+}
+
 bool Permissions::allowed(const catalog::Snapshot& catalog, Access access, Resource resource,
                           std::string_view name) {
-  if (external_) return is_allowed_externally(catalog, {vhost_, resource, access, name});
+  fmt::memory_buffer extended;
+  if (const std::string_view suffix = auth::permission_suffix(resource, name); !suffix.empty()) {
+    extended.append(name);
+    extended.append(suffix);
+    name = {extended.data(), extended.size()};
+  }
+  if (external_)
+    return is_allowed_externally(catalog,
+                                 {vhost_, auth::resource_for_authorizer(resource), access, name});
   refresh(catalog);
   return matches_pattern(access, name);
 }
@@ -88,10 +122,15 @@ bool Permissions::matches_pattern(Access access, std::string_view name) {
 }
 
 std::string Permissions::refusal(Resource resource, std::string_view name) const {
-  return fmt::format("access to {} refused for user '{}'",
-                     resource == Resource::queue ? catalog::queue_resource(name, vhost_)
-                                                 : catalog::exchange_resource(name, vhost_),
-                     user_);
+  const std::string_view kind = resource == Resource::kafka_group ? "group" : "transactional id";
+  const std::string object = resource == Resource::queue ? catalog::queue_resource(name, vhost_)
+                             : resource == Resource::exchange
+                                 ? catalog::exchange_resource(name, vhost_)
+                                 : fmt::format("{} '{}' in vhost '{}'", kind, name, vhost_);
+  std::string text = fmt::format("access to {} refused for user '{}'", object, user_);
+  if (const std::string_view suffix = auth::permission_suffix(resource, name); !suffix.empty())
+    text += fmt::format(": it needs a permission that matches '{}{}'", name, suffix);
+  return text;
 }
 
 Result<void> Permissions::check(const catalog::Snapshot& catalog, Access access, Resource resource,
@@ -193,6 +232,11 @@ Result<void> Permissions::check_publish(const catalog::Snapshot& catalog, std::s
 
 Result<void> Permissions::check_bind(const catalog::Snapshot& catalog, std::string_view exchange,
                                      std::string_view key) {
+  const catalog::ExchangeInfo* info = catalog.exchange(vhost_, exchange);
+  if (!external_ && info != nullptr && info->type == "topic") {
+    refresh(catalog);
+    bound_topics_.try_emplace(info->name, topic_read_pattern(catalog, exchange));
+  }
   return check_topic(catalog, {vhost_, Resource::topic, Access::read, exchange, key});
 }
 

@@ -39,11 +39,17 @@ class Permissions {
     external_ = std::move(external);
     is_in_catalog_ = is_in_catalog;
   }
+  // Above 0. It changes whenever an earlier result of check() or check_bind() may be outdated.
+  std::uint64_t version(const catalog::Snapshot& catalog);
+  // For a grant that takes effect some time after it was checked at `checked`. If that version has
+  // been replaced, the next one follows, because the checks in between have missed the grant.
+  void recheck_since(std::uint64_t checked) { version_ += checked != version_ ? 1 : 0; }
   // Null for a user of the catalog.
   ExternalPermissions* external() const { return external_.get(); }
 
-  // Error: 403. The default exchange is checked as "amq.default". The exchange of a topic may also
-  // need that access to all partitions: see catalog::guarded_topic().
+  // Error: 403. The default exchange is checked as "amq.default", and other names as
+  // auth::permission_name() says. The exchange of a topic may also need that access to all
+  // partitions: see catalog::guarded_topic().
   Result<void> check(const catalog::Snapshot& catalog, Access access, Resource resource,
                      std::string_view name);
   // Checks that the user has any permission on the resource, as a passive declare requires.
@@ -63,6 +69,9 @@ class Permissions {
   };
 
   void refresh(const catalog::Snapshot& catalog);
+  void refresh_bound_topics(const catalog::Snapshot& catalog);
+  std::string_view topic_read_pattern(const catalog::Snapshot& catalog,
+                                      std::string_view exchange) const;
   bool allowed(const catalog::Snapshot& catalog, Access access, Resource resource,
                std::string_view name);
   bool is_allowed_externally(const catalog::Snapshot& catalog, const auth::AccessRequest& request);
@@ -90,6 +99,9 @@ class Permissions {
   std::vector<Answer> answers_;  // a dozen, the oldest replaced first
   std::size_t next_answer_ = 0;
   std::map<std::string, Pattern> topics_;  // by expression, as it was given
+  // By exchange: the topic permission that check_bind() has used.
+  std::map<std::string, std::string> bound_topics_;
+  std::uint64_t version_ = 1;
   std::unique_ptr<ExternalPermissions> external_;
   std::shared_ptr<PartitionGrants> partitions_;  // null until it is needed
 };

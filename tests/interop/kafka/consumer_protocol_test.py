@@ -189,7 +189,7 @@ def test_operators_see_reset_and_delete_the_group(cluster, peer, api, topic, nam
 def test_a_pattern_follows_topics_and_permissions(cluster, peer, api, admin, name):
     def permit(topics):
         api.do("PUT", f"permissions/%2F/{name}",
-               {"read": f"^{name}($|-[{topics}])", "configure": "", "write": ""})
+               {"read": f"^{name}(:kafka-group$|-[{topics}])", "configure": "", "write": ""})
 
     def create(suffix, partitions):
         with KafkaClient(cluster.kafka_address(1)) as client:

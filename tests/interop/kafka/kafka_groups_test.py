@@ -162,7 +162,7 @@ def test_permissions_are_checked_for_each_request(peer, api, create_topic, topic
     secret = create_topic()
     assert Member(peer(), name, secret).commit(9) == 0
     api.do("PUT", f"users/{name}", {"password": "p", "tags": ""})
-    permit(f"^({name}|{topic}-0)$")
+    permit(f"^({name}:kafka-group|{topic}-0)$")
     peers = [peer(node, user=name, password="p") for node in NODES]
     member, spy = Member(peers[0], name, topic), Member(peers[0], name, secret)
     assert (spy.commit(1), spy.committed().error, spy.committed().offset) == (
@@ -174,7 +174,8 @@ def test_permissions_are_checked_for_each_request(peer, api, create_topic, topic
     assert member.describe().operations == 1 << 3 | 1 << 8
     assert len(listed(peers, name)) == 1
 
-    permit(f"^{topic}-0$", f"^{name}$")
+    permit(f"^({name}|{name}:kafka-transaction|{topic}-0)$", f"^{name}:kafka-group$")
+    assert f"read permission on '{name}:kafka-group'" in member.coordinator().message
     member.send_join()
     assert {member.peer.receive().error, member.heartbeat(), member.commit(2), member.sync().error,
             member.fetch(None).error, member.describe().error, member.coordinator().error,

@@ -33,7 +33,7 @@ PARTITION_REQUESTS: dict[str, tuple[Api, int, dict[str, Any]]] = {
 
 def test_no_request_reveals_whether_a_forbidden_topic_exists(
         api: Management, peer: Callable[..., KafkaPeer], topic: str, name: str) -> None:
-    mine = rf"^({name}-\d+|{name}\.group)$"
+    mine = rf"^({name}-\d+|{name}\.group:kafka-group)$"
     api.do("PUT", f"users/{name}", {"password": "secret", "tags": ""})
     api.do("PUT", f"permissions/%2f/{name}", dict.fromkeys(("configure", "write", "read"), mine))
     user = peer(user=name, password="secret")

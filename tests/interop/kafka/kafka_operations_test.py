@@ -196,9 +196,10 @@ def test_a_user_sees_its_vhosts_and_needs_a_kafka_clients_permissions(api, clien
         return [user.ask("POST", f"{GROUPS}/{name}/reset", {"to": 1}).status,
                 user.ask("DELETE", f"{GROUPS}/{name}").status]
 
-    assert statuses(f"^{name}-", "") == statuses(f"^{name}(-0|-1)?$", "") == [401, 401]
+    assert statuses(f"^{name}-", "") == statuses(f"^{name}(-0|-1|:kafka-group)$", "") == [401, 401]
+    assert statuses(f"^{name}(-.*)?$", f"^{name}$") == [401, 401]
     assert client.committed(name, name, 0) == (5, "note")
-    assert statuses(f"^{name}", f"^{name}$") == [200, 204]
+    assert statuses(f"^{name}", f"^{name}:kafka-group$") == [200, 204]
     api.do("DELETE", f"users/{name}")
 
 

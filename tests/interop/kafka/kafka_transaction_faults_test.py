@@ -190,7 +190,7 @@ def test_an_authorizers_outage_causes_only_retriable_errors(single, service, nam
         own.create_topic(name)
         writer = TransactionalProducer(own, name)
         writer.send(name, 0, [b"first"])
-        down = name if resource == "id" else f"{name}-0"
+        down = f"{name}:kafka-transaction" if resource == "id" else f"{name}-0"
         service.decide = lambda one: Answer(status=503 if down == one.fields.get("name") else 200)
         writer.peer = client.log_in("external")
         for request, version, values in requests_of(writer, name):

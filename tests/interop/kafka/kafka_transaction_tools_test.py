@@ -149,13 +149,13 @@ def test_a_user_needs_permissions_in_the_transactions_vhost(api, peer, writer, t
     peers = connect(name, ".*", ".*")
     assert errors(peers[0]) == [NOT_FOUND, UNKNOWN, NOT_OPEN, 401]
     assert names(peers) == user.get(TRANSACTIONS) == []
-    peers = connect("/", "", "")
+    peers = connect("/", "", f"^{name}(:kafka-group)?$")
     assert (errors(peers[0]), names(peers)) == ([ID_DENIED, TOPIC_DENIED, ID_DENIED, 401], [])
-    peers = connect("/", f"^{name}$", "")
+    peers = connect("/", f"^{name}:kafka-transaction$", "")
     assert errors(peers[0]) == [0, TOPIC_DENIED, ID_DENIED, 401]
     wait_until(lambda: names(peers) == [name])
     assert fields([described(peers[0], name)], "state", "topics") == [("Ongoing", [])]
-    connect("/", "", f"^{name}$")
+    connect("/", "", f"^{name}:kafka-transaction$")
     user.do("POST", f"{TRANSACTIONS}/%2F/{name}/abort", {"number": 2})
     api.do("DELETE", f"users/{name}")
     api.do("DELETE", f"vhosts/{name}")

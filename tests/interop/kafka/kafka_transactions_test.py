@@ -223,7 +223,8 @@ def test_every_request_needs_permission_on_its_producers_id(peer, api, vhost, ve
     writer, own = (TransactionalProducer(client, name, version=version) for name in ("t", "own"))
     for one in (writer, own):
         one.send("s", 0, [b"allowed"])
-    api.do("PUT", f"permissions/{vhost}/guest", {"configure": "", "write": "s|own", "read": "s"})
+    api.do("PUT", f"permissions/{vhost}/guest",
+           {"configure": "", "write": "^(s|t$|own:kafka-transaction$)", "read": "^s"})
     assert {result.error for result in (
         client.call(FIND_COORDINATOR, 2, key="t"), writer.call(INIT_PRODUCER_ID, 4),
         writer.add("s", 0), writer.offer("s", 0, [b"x"]), writer.call(ADD_OFFSETS, 3, group="s"),

@@ -20,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/auth/permission_name.h"
 #include "broker/catalog/topics/topic_directory.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/audit.h"
@@ -120,15 +121,16 @@ std::expected<GroupOffsets, std::string> partitions_to_reset(const catalog::Snap
 // Returns the refusal, or nothing if the user has that permission for the group or the stream.
 awaitable<std::optional<Response>> refuse_group_access(const catalog::Snapshot& catalog,
                                                        const Request& request, auth::Access access,
-                                                       std::string_view kind, std::string name) {
+                                                       auth::Resource resource, std::string name) {
   if (request.is_administrator()) co_return std::nullopt;
-  const auth::Decision decision =
-      co_await may_access(catalog, request, auth::Resource::queue, access, name);
+  const auth::Decision decision = co_await may_access(catalog, request, resource, access, name);
   if (decision == auth::Decision::allowed) co_return std::nullopt;
   if (decision == auth::Decision::unavailable) co_return authorizer_outage();
-  co_return not_authorised(fmt::format("{} access to {} '{}' refused",
-                                       access == auth::Access::read ? "read" : "configure", kind,
-                                       name));
+  co_return not_authorised(
+      fmt::format("{} access to {} '{}' refused: it needs a permission that matches '{}'",
+                  access == auth::Access::read ? "read" : "configure",
+                  resource == auth::Resource::queue ? "stream" : "group", name,
+                  auth::permission_name(resource, name)));
 }
 
 // Sets each offset to that of the first record with that time or a later one, or else to -1.
@@ -237,8 +239,8 @@ awaitable<Response> reset_kafka_group(Context& context, Request request) {
   if (!node) co_return node.error();
   const auto catalog = context.catalog();
   const std::string name = request.at("group");
-  if (auto refused =
-          co_await refuse_group_access(*catalog, request, auth::Access::read, "group", name))
+  if (auto refused = co_await refuse_group_access(*catalog, request, auth::Access::read,
+                                                  auth::Resource::kafka_group, name))
     co_return *std::move(refused);
   const auto members = members_of(request);
   if (!members) co_return members.error();
@@ -255,8 +257,9 @@ awaitable<Response> reset_kafka_group(Context& context, Request request) {
   const auto old = partitions_to_reset(*catalog, group, *reset);
   if (!old) co_return bad_request(old.error());
   for (const kafka::CommittedOffset& one : *old)
-    if (auto refused = co_await refuse_group_access(*catalog, request, auth::Access::read, "stream",
-                                                    catalog->queue(one.stream)->name))
+    if (auto refused =
+            co_await refuse_group_access(*catalog, request, auth::Access::read,
+                                         auth::Resource::queue, catalog->queue(one.stream)->name))
       co_return *std::move(refused);
   auto plan = co_await plan_group_reset(context, **node, *old, reset->target);
   if (!plan) co_return plan.error();
@@ -282,7 +285,7 @@ awaitable<Response> delete_kafka_group(Context& context, Request request) {
   if (!node) co_return node.error();
   const auto catalog = context.catalog();
   if (auto refused = co_await refuse_group_access(*catalog, request, auth::Access::configure,
-                                                  "group", request.at("group")))
+                                                  auth::Resource::kafka_group, request.at("group")))
     co_return *std::move(refused);
   const auto found = co_await group_in_path(context, request);
   if (!found) co_return found.error();

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/auth/permission_name.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/awaitables.h"
@@ -105,11 +106,13 @@ awaitable<Response> abort_kafka_transaction(Context& context, Request request) {
   const auto catalog = context.catalog();
   const std::string name = request.at("name");
   if (!request.is_administrator()) {
-    const auth::Decision decision =
-        co_await may_access(*catalog, request, auth::Resource::queue, auth::Access::write, name);
+    const auth::Decision decision = co_await may_access(
+        *catalog, request, auth::Resource::transactional_id, auth::Access::write, name);
     if (decision == auth::Decision::unavailable) co_return authorizer_outage();
     if (decision != auth::Decision::allowed)
-      co_return not_authorised(fmt::format("write access to transactional id '{}' refused", name));
+      co_return not_authorised(fmt::format(
+          "write access to transactional id '{}' refused: it needs a permission that matches '{}'",
+          name, auth::permission_name(auth::Resource::transactional_id, name)));
   }
   const auto members = members_of(request);
   if (!members) co_return members.error();

@@ -152,8 +152,11 @@ awaitable<Response> delete_session(Context& context, Request request) {
 awaitable<Response> get_access(Context& context, Request request) {
   const auto catalog = context.catalog();
   const std::string kind = request.at("kind");
-  if (!catalog || (kind != "queue" && kind != "exchange")) co_return not_found();
-  const auto resource = kind == "queue" ? auth::Resource::queue : auth::Resource::exchange;
+  if (!catalog || (kind != "queue" && kind != "exchange" && kind != "kafka-group"))
+    co_return not_found();
+  const auto resource = kind == "queue"      ? auth::Resource::queue
+                        : kind == "exchange" ? auth::Resource::exchange
+                                             : auth::Resource::kafka_group;
   const auto topic = kind == "exchange"
                          ? catalog::guarded_topic(*catalog, request.at("vhost"), request.at("name"))
                          : std::nullopt;

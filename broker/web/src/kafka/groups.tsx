@@ -123,7 +123,7 @@ export function GroupsPage() {
 }
 
 function GroupActions({ group }: { group: Group }) {
-  const access = useAccess("queue", group);
+  const access = useAccess("kafka-group", group);
   return (
     <>
       {(isAdministrator() || access.read) && group.topics.length > 0 && (

@@ -36,7 +36,8 @@ const columns: Column<Transaction>[] = [
 ];
 
 function AbortButton({ vhost, name, state, number }: Transaction) {
-  if (state !== "Ongoing" || (!isAdministrator() && isDenied(vhost, "write", name))) return null;
+  const mayAbort = isAdministrator() || !isDenied(vhost, "write", `${name}:kafka-transaction`);
+  if (state !== "Ongoing" || !mayAbort) return null;
   const path = encoded`warren/kafka/transactions/${vhost}/${name}/abort`;
   return (
     <ConfirmButton

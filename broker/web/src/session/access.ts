@@ -31,7 +31,9 @@ export interface Access {
   read?: boolean;
 }
 
-export function useAccess(kind: "queue" | "exchange", { vhost, name }: InVhost): Access {
+type Kind = "queue" | "exchange" | "kafka-group";
+
+export function useAccess(kind: Kind, { vhost, name }: InVhost): Access {
   return useLive<Access>(encoded`warren/access/${vhost}/${kind}/${name}`).data ?? {};
 }
 

@@ -66,6 +66,9 @@ std::optional<std::string> heartbeat_error_text(ErrorCode error,
     case ErrorCode::unsupported_version:
       return "group.protocol=consumer needs feature level 5: upgrade all nodes, and run 'warrenctl "
              "enable_feature_flag all'";
+    case ErrorCode::group_authorization_failed:
+      return missing_permission(call.context(),
+                                {Right::read, call.request().group, auth::Resource::kafka_group});
     case ErrorCode::group_id_not_found:
       return "the group has members with group.protocol=classic: stop them all before you change "
              "the protocol";

@@ -1,6 +1,5 @@
 // FindCoordinator. Every node serves every group and transactional id, so the answer needs no
 // leader. It names the leader if that is known and alive, which saves a hop.
-#include <algorithm>
 #include <map>
 #include <memory>
 #include <utility>
@@ -72,7 +71,21 @@ class CoordinatorSearch : public std::enable_shared_from_this<CoordinatorSearch>
       else
         found.push_back({.key = key, .error = errors_[i]});
     }
+    explain_first_refusal(found);
     answer_coordinators(call_, std::move(found));
+  }
+
+  // A text for each key would let a short request cause a long response.
+  void explain_first_refusal(FoundCoordinators& found) const {
+    for (FindCoordinatorResponse::Coordinator& one : found) {
+      const bool is_group = one.error == ErrorCode::group_authorization_failed;
+      if (!is_group && one.error != ErrorCode::transactional_id_authorization_failed) continue;
+      const Permission missing =
+          is_group ? Permission{Right::read, one.key, auth::Resource::kafka_group}
+                   : Permission{Right::write, one.key, auth::Resource::transactional_id};
+      one.message = missing_permission(call_.context(), missing);
+      return log_missing_permission(call_.context(), missing);
+    }
   }
 
   const Call<FindCoordinatorRequest> call_;
@@ -92,14 +105,12 @@ void handle(const Call<FindCoordinatorRequest>& call) {
   if (is_transaction ? !call.context().catalog().allows(transaction_part_level)
                      : request.key_type != FindCoordinatorRequest::KeyType::group)
     return refuse_key_type(call);
-  const auto search = [call, is_transaction](ErrorCodes errors) {
-    if (is_transaction)
-      std::ranges::replace(errors, ErrorCode::group_authorization_failed,
-                           ErrorCode::transactional_id_authorization_failed);
+  const auto search = [call](ErrorCodes errors) {
     std::make_shared<CoordinatorSearch>(call, std::move(errors))->start();
   };
-  check_groups(call.context(), request.keys, is_transaction ? Right::any : Right::inspect,
-               call.guard(search));
+  if (is_transaction)
+    return check_transactional_ids(call.context(), request.keys, call.guard(search));
+  check_groups(call.context(), request.keys, Right::inspect, call.guard(search));
 }
 
 }  // namespace warren::kafka

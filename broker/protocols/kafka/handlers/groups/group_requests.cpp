@@ -68,6 +68,25 @@ class GroupSteps : public std::enable_shared_from_this<GroupSteps> {
   bool has_timed_out_ = false;
 };
 
+void check_coordinated_names(ConnectionContext& context, const std::vector<std::string_view>& names,
+                             Right right, auth::Resource resource,
+                             std::function<void(ErrorCodes)> then) {
+  std::vector<Permission> permissions;
+  permissions.reserve(names.size());
+  for (const std::string_view name : names)
+    permissions.push_back({right, name, resource});
+  const ErrorCode denied = resource == auth::Resource::kafka_group
+                               ? ErrorCode::group_authorization_failed
+                               : ErrorCode::transactional_id_authorization_failed;
+  check_permissions(context, permissions,
+                    [denied, then = std::move(then)](const Verdicts& verdicts) {
+                      ErrorCodes errors;
+                      for (const Verdict verdict : verdicts)
+                        errors.push_back(group_verdict_error(verdict, denied));
+                      then(std::move(errors));
+                    });
+}
+
 }  // namespace
 
 CoordinatorPorts coordinator_ports(const ConnectionContext& context) {
@@ -106,16 +125,13 @@ void keep_distinct(std::vector<std::string_view>& names) {
 
 void check_groups(ConnectionContext& context, const std::vector<std::string_view>& names,
                   Right right, std::function<void(ErrorCodes)> then) {
-  std::vector<Permission> permissions;
-  permissions.reserve(names.size());
-  for (const std::string_view name : names)
-    permissions.push_back({right, name});
-  check_permissions(context, permissions, [then = std::move(then)](const Verdicts& verdicts) {
-    ErrorCodes errors;
-    for (const Verdict verdict : verdicts)
-      errors.push_back(group_verdict_error(verdict, ErrorCode::group_authorization_failed));
-    then(std::move(errors));
-  });
+  check_coordinated_names(context, names, right, auth::Resource::kafka_group, std::move(then));
+}
+
+void check_transactional_ids(ConnectionContext& context, const std::vector<std::string_view>& names,
+                             std::function<void(ErrorCodes)> then) {
+  check_coordinated_names(context, names, Right::any, auth::Resource::transactional_id,
+                          std::move(then));
 }
 
 void check_group(ConnectionContext& context, std::string_view name, Right right, EmptyName empty,
@@ -123,7 +139,12 @@ void check_group(ConnectionContext& context, std::string_view name, Right right,
   if (name.size() > group_limits::name_bytes || (name.empty() && empty == EmptyName::refused))
     return then(ErrorCode::invalid_group_id);
   check_groups(context, {name}, right,
-               [then = std::move(then)](const ErrorCodes& errors) { then(errors.front()); });
+               [&context, right, name = std::string(name),
+                then = std::move(then)](const ErrorCodes& errors) {
+                 if (errors.front() == ErrorCode::group_authorization_failed)
+                   log_missing_permission(context, {right, name, auth::Resource::kafka_group});
+                 then(errors.front());
+               });
 }
 
 void check_partitions(ConnectionContext& context, std::vector<PartitionAccess> partitions,

@@ -35,6 +35,9 @@ void keep_distinct(std::vector<std::string_view>& names);
 // These run `then` as check_permissions() does, with the error to answer for each item.
 void check_groups(ConnectionContext& context, const std::vector<std::string_view>& names,
                   Right right, std::function<void(ErrorCodes)> then);
+// For describing them, which any permission allows.
+void check_transactional_ids(ConnectionContext& context, const std::vector<std::string_view>& names,
+                             std::function<void(ErrorCodes)> then);
 // It also refuses a name that is too long, or empty. For the sake of old clients, Kafka accepts an
 // empty name in the requests that do not concern members.
 enum class EmptyName : std::uint8_t { refused, accepted };

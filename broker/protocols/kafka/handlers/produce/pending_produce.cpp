@@ -87,7 +87,9 @@ PendingProduce::PendingProduce(Call<ProduceRequest> call, std::vector<Permission
     add_topic(topic, permissions);
   for (const Missing& missing : missing_)
     permissions.push_back({Right::see_topic, missing.topic});
-  if (producer_) permissions.push_back({Right::write, *request.transactional_id});
+  if (producer_)
+    permissions.push_back(
+        {Right::write, *request.transactional_id, auth::Resource::transactional_id});
   undecided_ = writes_.size();
   memory_.set(request.topics.size() * sizeof(ProduceResponse::Topic) +
               partitions * (sizeof(PartitionWrite) + sizeof(ProduceResponse::Partition) +

@@ -75,7 +75,9 @@ std::optional<ProduceError> check_transactional_write(const PendingProduce& requ
     return ProduceError{denied, "a transactional batch needs its transactional id in the request"};
   if (verdict == Verdict::unavailable) return permission_error(verdict);
   if (verdict == Verdict::denied)
-    return ProduceError{denied, "the user has no write permission for the transactional id"};
+    return ProduceError{
+        denied,
+        "the user needs write permission on the transactional id followed by ':kafka-transaction'"};
   if (producer_epoch_of(*write.sequence) != request.producer()->epoch)
     return ProduceError{ErrorCode::invalid_producer_id_mapping,
                         "a request's transactional batches must have one producer id and epoch"};

@@ -31,9 +31,8 @@ class DescribeTransactions : public std::enable_shared_from_this<DescribeTransac
     for (std::size_t i = 0; i < errors.size(); ++i) {
       const std::string_view name = call_.request().names[i];
       response_.transactions.push_back({.transactional_id = name});
-      if (errors[i] == ErrorCode::group_authorization_failed)
-        errors[i] = ErrorCode::transactional_id_authorization_failed;
-      else if (!has_transactions || name.size() > transaction_limits::id_bytes)
+      if (errors[i] == ErrorCode::transactional_id_authorization_failed) continue;
+      if (!has_transactions || name.size() > transaction_limits::id_bytes)
         errors[i] = ErrorCode::transactional_id_not_found;
     }
     run_group_steps(std::move(errors),
@@ -112,8 +111,8 @@ class DescribeTransactions : public std::enable_shared_from_this<DescribeTransac
 
 void handle(const Call<DescribeTransactionsRequest>& call) {
   keep_distinct(call.request().names);
-  check_groups(
-      call.context(), call.request().names, Right::any,
+  check_transactional_ids(
+      call.context(), call.request().names,
       std::bind_front(&DescribeTransactions::start, std::make_shared<DescribeTransactions>(call)));
 }
 

@@ -92,7 +92,7 @@ class ListTransactions : public std::enable_shared_from_this<ListTransactions> {
       return call_.answer({.error = ErrorCode::coordinator_load_in_progress});
     std::vector<Permission> permissions;
     for (const ListTransactionsResponse::Transaction& one : found_)
-      permissions.push_back({Right::any, one.transactional_id});
+      permissions.push_back({Right::any, one.transactional_id, auth::Resource::transactional_id});
     check_permissions(call_.context(), permissions,
                       std::bind_front(&ListTransactions::answer, shared_from_this()));
   }

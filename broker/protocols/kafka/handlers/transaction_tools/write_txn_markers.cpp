@@ -52,8 +52,11 @@ void abort_for_marker(const MarkersCall& call, const TransactionalId& id,
                       const Verdicts& verdicts) {
   if (verdicts.front() == Verdict::unavailable)
     return answer_markers(call, ErrorCode::coordinator_not_available);
-  if (verdicts.front() == Verdict::denied)
+  if (verdicts.front() == Verdict::denied) {
+    log_missing_permission(call.context(),
+                           {Right::write, id.key.name, auth::Resource::transactional_id});
     return answer_markers(call, ErrorCode::transactional_id_authorization_failed);
+  }
   if (const ErrorCode error = marker_mismatch(call, id); error != ErrorCode::none)
     return answer_markers(call, error);
   abort_transaction(call.context().node(), call.context().client.actor(), id.key,
@@ -63,9 +66,10 @@ void abort_for_marker(const MarkersCall& call, const TransactionalId& id,
 void find_marked_transaction(const MarkersCall& call, const TransactionListing& listing) {
   for (const TransactionDescription& one : listing.transactions)
     if (one.id.transaction.producer_id == call.request().markers.front().producer_id)
-      return check_permissions(call.context(),
-                               std::array{Permission{Right::write, one.id.key.name}},
-                               std::bind_front(abort_for_marker, call, one.id));
+      return check_permissions(
+          call.context(),
+          std::array{Permission{Right::write, one.id.key.name, auth::Resource::transactional_id}},
+          std::bind_front(abort_for_marker, call, one.id));
   answer_markers(call, listing.is_complete ? ErrorCode::invalid_txn_state
                                            : ErrorCode::coordinator_not_available);
 }

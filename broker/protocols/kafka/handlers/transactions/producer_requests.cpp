@@ -39,12 +39,16 @@ void check_transactional_id(ConnectionContext& context, std::string_view id,
     return then(ErrorCode::invalid_request);
   if (!context.catalog().allows(transaction_part_level))
     return then(ErrorCode::transactional_id_authorization_failed);
-  const Permission permission{Right::write, id};
-  check_permissions(context, {&permission, 1}, [then = std::move(then)](const Verdicts& verdicts) {
-    if (verdicts.front() == Verdict::allowed) return then(ErrorCode::none);
-    then(verdicts.front() == Verdict::denied ? ErrorCode::transactional_id_authorization_failed
-                                             : ErrorCode::coordinator_not_available);
-  });
+  const Permission permission{Right::write, id, auth::Resource::transactional_id};
+  check_permissions(
+      context, {&permission, 1},
+      [&context, id = std::string(id), then = std::move(then)](const Verdicts& verdicts) {
+        if (verdicts.front() == Verdict::allowed) return then(ErrorCode::none);
+        if (verdicts.front() == Verdict::unavailable)
+          return then(ErrorCode::coordinator_not_available);
+        log_missing_permission(context, {Right::write, id, auth::Resource::transactional_id});
+        then(ErrorCode::transactional_id_authorization_failed);
+      });
 }
 
 }  // namespace warren::kafka

@@ -39,6 +39,57 @@ TEST_F(PermissionsTest, EachAccessHasItsPattern) {
   EXPECT_TRUE(may(Access::read, Resource::queue, "anything"));
 }
 
+TEST_F(PermissionsTest, AGrantForAGroupOrATransactionalIdOpensNothingElse) {
+  permit("", "", "^(a:kafka-group|b:kafka-transaction|c|d:kafka-group:not-kafka)$");
+  std::vector<std::pair<Resource, std::string>> allowed;
+  for (const std::string first : {"a", "b", "c", "d"})
+    for (const char* suffix : {"", ":kafka-group", ":kafka-transaction", ":kafka-group:not-kafka"})
+      for (const Resource resource :
+           {Resource::queue, Resource::exchange, Resource::kafka_group, Resource::transactional_id})
+        if (may(Access::read, resource, first + suffix))
+          allowed.emplace_back(resource, first + suffix);
+  EXPECT_EQ(allowed, (decltype(allowed){{Resource::kafka_group, "a"},
+                                        {Resource::transactional_id, "b"},
+                                        {Resource::queue, "c"},
+                                        {Resource::exchange, "c"},
+                                        {Resource::queue, "d:kafka-group"},
+                                        {Resource::exchange, "d:kafka-group"}}));
+}
+
+TEST_F(PermissionsTest, APrefixCoversGroupsAndTransactionalIds) {
+  permit("", "", R"(^team-a\.)");
+  EXPECT_TRUE(may(Access::read, Resource::kafka_group, "team-a.g"));
+  EXPECT_TRUE(may(Access::read, Resource::transactional_id, "team-a.t"));
+  EXPECT_TRUE(may(Access::read, Resource::queue, "team-a.g:kafka-group"));
+  EXPECT_FALSE(may(Access::read, Resource::kafka_group, "team-b.g"));
+}
+
+TEST_F(PermissionsTest, TheVersionChangesOnlyWithPermissionsThatTheClientUses) {
+  permit(".*", ".*", ".*");
+  std::uint64_t last = permissions_.version(*catalog_.snapshot());
+  const auto changes = [&](const catalog::Command& command) {
+    EXPECT_TRUE(permissions_.check_bind(*catalog_.snapshot(), "amq.topic", "key"));
+    apply(command);
+    const std::uint64_t version = permissions_.version(*catalog_.snapshot());
+    return std::exchange(last, version) != version;
+  };
+  EXPECT_FALSE(changes(catalog::PutUser{"other", "h", "a", {}}));
+  EXPECT_FALSE(changes(catalog::PutTopicPermission{"/", "other", "amq.topic", "", ""}));
+  EXPECT_TRUE(changes(catalog::PutTopicPermission{"/", "u", "amq.topic", "", "k"}));
+  EXPECT_TRUE(changes(catalog::PutTopicPermission{"/", "u", "amq.topic", "", "ke"}));
+  EXPECT_TRUE(changes(catalog::DeletePermission{"/", "u"}));
+}
+
+TEST_F(PermissionsTest, AGrantThatOutlastsItsVersionCausesAnotherCheck) {
+  const std::uint64_t checked = permissions_.version(*catalog_.snapshot());
+  permissions_.recheck_since(checked);
+  EXPECT_EQ(permissions_.version(*catalog_.snapshot()), checked);
+  permit("a", "b", "c");
+  const std::uint64_t changed = permissions_.version(*catalog_.snapshot());
+  permissions_.recheck_since(checked);
+  EXPECT_NE(permissions_.version(*catalog_.snapshot()), changed);
+}
+
 TEST_F(PermissionsTest, ThoseOfALaterUserOfTheSameNameDoNotCount) {
   apply(catalog::DeleteUser{"u"});
   apply(catalog::PutUser{"u", "h", "a", {}});

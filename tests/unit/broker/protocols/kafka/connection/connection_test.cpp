@@ -397,7 +397,7 @@ TEST_F(KafkaConnection, AHugeTopicNameIsNotSentToTheAuthorizer) {
   decide(auth::Decision::allowed);
   EXPECT_EQ(expect<OffsetCommitRequest>().topics.at(0).partitions.at(999).error,
             ErrorCode::unknown_topic_or_partition);
-  EXPECT_TRUE(becomes_true([&] { return backend_->longest_name == 1; }));
+  EXPECT_TRUE(becomes_true([&] { return backend_->longest_name == "g:kafka-group"s.size(); }));
 }
 
 TEST_F(KafkaConnection, ARequestWaitsForItsAuthorizerOnlyUpToATimeLimit) {
