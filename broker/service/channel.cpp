@@ -140,6 +140,7 @@ void Channel::on_sent(std::uint64_t bytes) {
 
 void Channel::on_tick(BootTime now) {
   sequencer_.on_tick(now);
+  subscriber_.cancel_unreadable();
   subscriber_.check_acks(now);
   if (!is_open()) return;
   deliverer_.on_tick(now);
@@ -176,8 +177,11 @@ void Channel::on_outcome(const queue::CommandOutcome& decided) {
   }
 }
 
+// A revocation must not wait for the next tick, because its command may have been answered already.
 void Channel::on_deliveries(std::vector<queue::Delivery> deliveries) {
-  deliverer_.take(deliveries);
+  client_.context().apply_missed_closings();
+  subscriber_.cancel_unreadable();
+  if (is_open()) deliverer_.take(deliveries);
 }
 
 void Channel::on_consumer_cancelled(ConsumerNumber consumer) {

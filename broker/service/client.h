@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 #include "broker/service/access/login.h"
+#include "broker/service/access/own_bindings.h"
 #include "broker/service/audit/actor.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/consume/outgoing_parts.h"
@@ -66,7 +67,8 @@ class Client {
   bool awaits_cluster() const { return batch_.awaits_room() || flow_control_.is_full(); }
   // Reports how many of DeliverySink::written_bytes() have left the process.
   void on_sent(std::uint64_t bytes);
-  // Cancels the consumers of queues that the user may not read. Call it after Login::renew().
+  // Cancels the consumers that have lost a permission. Call it after Login::renew(), which then
+  // takes effect before the next tick.
   void cancel_unreadable();
 
   // The client is disconnecting: stop sending large bodies. Its channels may still finish.
@@ -85,6 +87,7 @@ class Client {
   ExclusiveQueues& exclusive_queues() { return *exclusive_queues_; }
   // Shared by the SequenceGuards of its channels. Null until the first of them sets it.
   std::shared_ptr<DoubtedNumbers>& doubted_numbers() { return doubted_numbers_; }
+  OwnBindings& own_bindings() { return own_bindings_; }
   PendingCloses& closes() { return closes_; }
   void add(Channel& channel) { channels_.push_back(&channel); }
   void remove(Channel& channel) { std::erase(channels_, &channel); }
@@ -112,6 +115,7 @@ class Client {
   const Kind kind_;
   ClientSink& sink_;
   Login login_;
+  OwnBindings own_bindings_;
   std::unique_ptr<const Actor> actor_;
   WorkBudget work_budget_;
   FlowControl flow_control_;

@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 #include "broker/base/bytes.h"
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
@@ -57,7 +58,7 @@ class ChannelSink {
   enum class Cause : std::uint8_t {
     call,     // the call that waited for the cluster
     publish,  // a publish that waited for a route
-    consumer  // a consumer held a message for too long
+    consumer  // a consumer held a message for too long, or has lost a permission
   };
   virtual ~ChannelSink() = default;
   // The protocol closes the channel, or the client, as the error's scope says.
@@ -106,11 +107,21 @@ class DeliverySink {
   virtual void deliver(const OutgoingMessage& outgoing) = 0;
   // Bytes ever written for this client, sent or not: what Client::on_sent() counts.
   virtual std::uint64_t written_bytes() const = 0;
-  // False if the client would not notice on_cancelled(). A late ack then closes its channel.
+  // False if the client would not notice on_cancelled(). A late ack or a lost permission then
+  // closes its channel.
   virtual bool supports_cancel_notify() const = 0;
   virtual void on_cancelled(const std::string& consumer) = 0;
   // Precedes on_cancelled() if the cause is a late ack or a lost permission, and not the queue.
   virtual void on_withdrawn() {}
+
+  // For a protocol that binds its consumers' queues without Topology. The read permissions for
+  // these are checked together with those of the consumers, and it gets each result.
+  struct BindingSource {
+    std::string exchange, routing_key;
+  };
+  virtual std::vector<BindingSource> sources() const { return {}; }
+  virtual void on_source_checked(const BindingSource& /*source*/, const Result<void>& /*allowed*/) {
+  }
 };
 
 }  // namespace warren::service

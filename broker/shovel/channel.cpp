@@ -318,7 +318,7 @@ void Channel::on_method(amqp::Method method) {
   } else if (std::holds_alternative<amqp::BasicReturn>(method)) {
     end_channel(312, "the queue no longer exists");
   } else if (std::holds_alternative<amqp::BasicCancel>(method)) {
-    end_channel(404, "the queue was deleted, or its node is down");
+    end_channel(404, "the queue was deleted, its node is down, or a permission was revoked");
   } else if (const auto* refusal = std::get_if<amqp::ChannelClose>(&method)) {
     end_channel(refusal->reply_code, refusal->reply_text);
     if (phase_ == Phase::open) phase_ = Phase::closed;

@@ -68,8 +68,8 @@ void Deliveries::on_cancelled(const std::string& consumer_tag) {
   if (cancelled.empty()) return;
   const Subscription& subscription = cancelled.mapped();
   context_.report({.message = "Server cancelled subscription",
-                   .detail = fmt::format("Queue '{}' is gone, or a message was not acknowledged in "
-                                         "time.\n",
+                   .detail = fmt::format("Queue '{}' is gone, a message was not acknowledged in "
+                                         "time, or a permission was revoked.\n",
                                          subscription.queue),
                    .subscription = subscription.id});
 }

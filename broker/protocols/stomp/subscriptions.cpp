@@ -113,9 +113,11 @@ void Subscriptions::on_declared(const service::DeclaredQueue& queue) {
   if (const catalog::QueueInfo* info = context_.find_queue(queue.name);
       info != nullptr && queue.created)
     request_.created = info->id;
-  fail_on_error(channel_.topology().bind(
-      {.source = destination.exchange, .destination = queue.name, .routing_key = destination.key},
-      [this, name = queue.name] { consume(name); }));
+  fail_on_error(channel_.topology().bind({.source = destination.exchange,
+                                          .destination = queue.name,
+                                          .routing_key = destination.key,
+                                          .is_subscription = true},
+                                         [this, name = queue.name] { consume(name); }));
 }
 
 void Subscriptions::consume(const std::string& queue) {

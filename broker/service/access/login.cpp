@@ -156,8 +156,25 @@ std::optional<Error> Login::check_validity(BootTime now) {
   if (has_expired()) return Error{ReplyCode::connection_forced, "credential expired"};
   if (is_deleted())
     return Error{ReplyCode::connection_forced, fmt::format("user '{}' is deleted", user_.name)};
-  if (user_.authorizer) permissions_.external()->on_tick(now);
-  return std::nullopt;
+  if (!user_.authorizer) return std::nullopt;
+  permissions_.external()->on_tick(now);
+  if (is_connection() && vhost_access_ == VhostAccess::granted) watch_vhost_access();
+  if (vhost_access_ != VhostAccess::revoked) return std::nullopt;
+  return Error{ReplyCode::connection_forced, no_access(vhost_, user_).error().text};
+}
+
+void Login::watch_vhost_access() {
+  const std::uint64_t version = permission_version();
+  if (std::exchange(vhost_checked_, version) == version) return;
+  vhost_access_ = VhostAccess::being_checked;
+  check_vhost_again([this](const Result<void>& allowed) {
+    vhost_access_ = is_revocation(allowed) ? VhostAccess::revoked : VhostAccess::granted;
+  });
+}
+
+Result<void> Login::may_subscribe(std::string_view exchange, std::string_view routing_key) {
+  if (auto allowed = may(Access::read, Resource::exchange, exchange); !allowed) return allowed;
+  return permissions_.check_bind(context_.catalog(), exchange, routing_key);
 }
 
 Result<const catalog::QueueInfo*> Login::find_queue(std::string_view name) const {

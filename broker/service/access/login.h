@@ -45,8 +45,8 @@ class Login {
   // is refused, or the user has no right in the vhost.
   void renew(std::string secret, net::ConnectionInfo connection,
              const std::function<void(Result<void>)>& done);
-  // Returns 320 once the vhost or the user is deleted, even if its name has been reused, and once
-  // the user's credentials have expired.
+  // Returns 320 once the vhost or the user is deleted, even if its name has been reused, once the
+  // user's credentials have expired, and once its authorizer refuses the vhost.
   std::optional<Error> check_validity(BootTime now);
   bool has_expired() const {
     return user_.expires_at_ms && context_.reactor().wall_ms() >= *user_.expires_at_ms;
@@ -64,6 +64,10 @@ class Login {
   Result<void> may(Access access, Resource resource, std::string_view name) {
     return permissions_.check(context_.catalog(), access, resource, name);
   }
+  // The read permissions that a binding needs. Error: 403.
+  Result<void> may_subscribe(std::string_view exchange, std::string_view routing_key);
+  // See Permissions::version().
+  std::uint64_t permission_version() { return permissions_.version(context_.catalog()); }
   // Makes `call`, which checks permissions before it changes anything. Returns nothing if it failed
   // while a decision of the user's authorizer was outstanding. The caller then passes a callback to
   // when_decided(), and repeats the call from it.
@@ -96,6 +100,7 @@ class Login {
   Result<void> reload_user();
   Result<void> replace_token(Result<auth::Identity> user);
   void check_vhost_again(const std::function<void(Result<void>)>& done);
+  void watch_vhost_access();
   void set_vhost(const std::string& vhost);
 
   const ReactorContext& context_;
@@ -103,6 +108,9 @@ class Login {
   auth::Identity user_;
   std::string vhost_;
   CatalogIndex seen_at_;  // the user existed at this index; so did the vhost, once it is entered
+  std::uint64_t vhost_checked_ = 0;  // the permission version
+  enum class VhostAccess : std::uint8_t { granted, being_checked, revoked };
+  VhostAccess vhost_access_ = VhostAccess::granted;
   bool entered_ = false;
   metrics::Protocol protocol_ = metrics::Protocol::amqp091;
   Permissions permissions_;

@@ -11,6 +11,7 @@
 #include "broker/catalog/policy/effective_policy.h"
 #include "broker/catalog/policy/order_argument.h"
 #include "broker/catalog/policy/queue_settings.h"
+#include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/consume/browsing_flow.h"
 #include "broker/service/consume/consuming_flow.h"
@@ -84,6 +85,7 @@ Result<void> Subscriber::try_subscribe(const Subscription& wanted,
   if (auto room = check_room(tag, replies_.has_tag(tag)); !room) return room;
   const Result<const catalog::QueueInfo*> queue = client_.login().find_queue(*name);
   if (!queue) return std::unexpected(queue.error());
+  if (auto allowed = check_readable((*queue)->id); !allowed) return allowed;
   Result<queue::Consumer> asked = request_of(wanted, **queue);
   if (!asked) return std::unexpected(asked.error());
   const Consumer consumer{.tag = tag,
@@ -215,14 +217,16 @@ Result<void> Subscriber::register_consumer(const Consumer& consumer, const queue
                                            const catalog::QueueInfo& queue,
                                            const std::optional<LinkOptions>& link,
                                            const Then<const std::string&>& then) {
-  auto registered =
-      [this, consumer, link, then, window = asked.prefetch, resource = resource_of(queue),
-       auto_delete = queue.auto_delete](const Result<ConsumerNumber>& number) -> Result<void> {
+  auto registered = [this, consumer, link, then, window = asked.prefetch,
+                     resource = resource_of(queue), auto_delete = queue.auto_delete,
+                     checked = client_.login().permission_version()](
+                        const Result<ConsumerNumber>& number) -> Result<void> {
     if (!number) return std::unexpected(with_name(number.error(), resource));
     Consumer mine = consumer;
     mine.number = *number;
     if (link) mine.credit = std::make_shared<ConsumingFlow>(flow_context(mine, *link));
     consumers_.add(mine);
+    client_.login().permissions().recheck_since(checked);
     tell_consumer(client_, sequencer_.number(), mine, Lifecycle::created);
     ack_tracker_.windows().add(mine, window);
     ack_tracker_.unacked().expect_within(ack_timeout(mine.queue, mine.number));
@@ -295,6 +299,7 @@ Result<void> Subscriber::get(std::string_view name, bool no_ack, const Then<bool
 Result<void> Subscriber::try_get(std::string_view name, bool no_ack, const Then<bool>& then) {
   const Result<const catalog::QueueInfo*> queue = client_.login().use_queue(Access::read, name);
   if (!queue) return std::unexpected(queue.error());
+  if (auto allowed = check_readable((*queue)->id); !allowed) return allowed;
   if (catalog::is_stream((*queue)->arguments))
     return fail(ReplyCode::not_implemented,
                 "basic.get not supported by stream queues " + resource_of(**queue));
@@ -405,19 +410,60 @@ void Subscriber::withdraw(const Consumer& consumer) {
 }
 
 void Subscriber::cancel_unreadable() {
-  std::vector<ConsumerNumber> gone;
-  for (const auto& [tag, consumer] : consumers_.by_tag()) {
-    const catalog::QueueInfo* queue = client_.context().catalog().queue(consumer.queue);
-    if (queue == nullptr) continue;
-    // Without a decision, the permission comes from a server and not from the renewed token.
-    const std::optional<Result<void>> readable = client_.login().attempt(
-        [&] { return client_.login().may(Access::read, Resource::queue, queue->name); });
-    if (!readable || *readable || is_due_to_outage(readable->error())) continue;
-    withdraw(consumer);
-    gone.push_back(consumer.number);
+  if (consumers_.by_tag().empty() || unchecked_) return;
+  const std::uint64_t version = client_.login().permission_version();
+  if (std::exchange(checked_version_, version) == version) return;
+  unchecked_ = std::make_unique<Unchecked>(Unchecked{.sources = sink_.sources()});
+  for (const auto& [tag, consumer] : consumers_.by_tag())
+    unchecked_->consumers.push_back(consumer.number);
+  check_unchecked();
+}
+
+Result<void> Subscriber::check_readable(QueueId id) {
+  const catalog::Snapshot& catalog = client_.context().catalog();
+  const catalog::QueueInfo* queue = catalog.queue(id);
+  if (queue == nullptr) return {};
+  if (auto allowed = client_.login().may(Access::read, Resource::queue, queue->name); !allowed)
+    return allowed;
+  return client_.own_bindings().check(catalog, client_.login(), id);
+}
+
+// Consumers continue while an authorizer has yet to decide, or is unavailable.
+void Subscriber::check_unchecked() {
+  Login& login = client_.login();
+  auto& [numbers, sources] = *unchecked_;
+  const auto check_next = [&]() -> Result<void> {
+    if (numbers.empty())
+      return login.may_subscribe(sources.back().exchange, sources.back().routing_key);
+    const Consumer* consumer = consumers_.find(numbers.back());
+    return consumer != nullptr ? check_readable(consumer->queue) : Result<void>();
+  };
+  while (sequencer_.is_open() && (!numbers.empty() || !sources.empty())) {
+    const std::optional<Result<void>> allowed = login.attempt(check_next);
+    if (!allowed)
+      return login.when_decided(sequencer_.callbacks().guard([this] { check_unchecked(); }));
+    // Each further check could wait for the authorizer's timeout, and delay the client's calls.
+    if (!*allowed && !is_revocation(*allowed)) break;
+    if (numbers.empty()) {
+      sink_.on_source_checked(sources.back(), *allowed);
+      sources.pop_back();
+    } else {
+      if (!*allowed) revoke(numbers.back(), allowed->error());
+      numbers.pop_back();
+    }
   }
-  for (ConsumerNumber number : gone)
-    on_cancelled(number);
+  unchecked_.reset();
+}
+
+void Subscriber::revoke(ConsumerNumber number, const Error& why) {
+  const Consumer& consumer = *consumers_.find(number);
+  runtime::log_warning("connection {}: its consumer of queue '{}' is cancelled: {}", client_.name(),
+                       consumer.queue_name, why.text);
+  client_.work_budget().touch();
+  withdraw(consumer);
+  if (sink_.supports_cancel_notify()) return on_cancelled(number);
+  deliverer_.end(consumer);
+  sequencer_.sink().on_refused(why, ChannelSink::Cause::consumer);
 }
 
 void Subscriber::cancel_replies() {

@@ -5,10 +5,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 #include "broker/service/backend/reply_inbox.h"
 #include "broker/service/call_sequencer.h"
 #include "broker/service/client.h"
@@ -80,6 +82,7 @@ class Subscriber {
 
   // Called by the channel and its other components.
   void on_cancelled(ConsumerNumber number);
+  // Does nothing unless the user's permissions may have changed. It may close the channel.
   void cancel_unreadable();
   void cancel_replies();
   // A client must see the reply to its own delete before the consumer cancellations that it caused.
@@ -90,6 +93,12 @@ class Subscriber {
   std::set<QueueId> close();
 
  private:
+  // What cancel_unreadable() has yet to check.
+  struct Unchecked {
+    std::vector<ConsumerNumber> consumers;
+    std::vector<DeliverySink::BindingSource> sources;
+  };
+
   Result<void> try_subscribe(const Subscription& wanted, const Then<const std::string&>& then);
   Result<void> try_get(std::string_view name, bool no_ack, const Then<bool>& then);
   Result<void> check_room(const std::string& tag, bool taken) const;
@@ -105,6 +114,9 @@ class Subscriber {
   CreditFlow::Context flow_context(const Consumer& consumer, const LinkOptions& link) const;
   void end_cancelled(const std::string& tag, const Then<>& then);
   void withdraw(const Consumer& consumer);
+  Result<void> check_readable(QueueId id);
+  void check_unchecked();
+  void revoke(ConsumerNumber number, const Error& why);
 
   Client& client_;
   CallSequencer& sequencer_;
@@ -116,7 +128,9 @@ class Subscriber {
   DeliverySink& sink_;
   std::uint32_t prefetch_;
   bool defers_cancels_ = false;
-  std::set<QueueId> auto_deleted_;  // queues that it has consumed from
+  std::uint64_t checked_version_ = 0;     // of the permissions
+  std::unique_ptr<Unchecked> unchecked_;  // null unless a check is in progress
+  std::set<QueueId> auto_deleted_;        // queues that it has consumed from
 };
 
 }  // namespace warren::service

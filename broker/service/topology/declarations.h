@@ -43,7 +43,8 @@ struct Binding {
   catalog::DestinationKind kind = catalog::DestinationKind::queue;
   std::string routing_key;
   amqp::FieldTable arguments;
-  std::uint64_t hash_id = 0;  // see catalog::Bind
+  std::uint64_t hash_id = 0;     // see catalog::Bind
+  bool is_subscription = false;  // see OwnBindings
 };
 
 }  // namespace warren::service

@@ -510,6 +510,7 @@ Result<void> Topology::bind(const Binding& binding, const Then<>& then) {
 }
 
 Result<void> Topology::try_bind(std::string_view call, const Binding& binding, const Then<>& then) {
+  const std::uint64_t checked = client_.login().permission_version();
   Result<catalog::Bind> command = check_binding(binding);
   if (!command) return std::unexpected(command.error());
   if (auto good = check_weight(catalog(), *command); !good) return good;
@@ -517,10 +518,11 @@ Result<void> Topology::try_bind(std::string_view call, const Binding& binding, c
   command->expects_no_destination_topic =
       binding.kind == catalog::DestinationKind::exchange &&
       may_become_topic(catalog(), vhost(), command->destination);
-  auto bound = [this, call, binding, sent = *command,
+  auto bound = [this, call, binding, sent = *command, checked,
                 then](const catalog::Outcome& outcome) -> Result<void> {
     if (was_overtaken_by_topic(outcome)) return bind(binding, then);
     if (outcome.error) return std::unexpected(*outcome.error);
+    client_.own_bindings().add(catalog(), client_.login(), sent, binding.is_subscription, checked);
     if (outcome.created) return give_history(call, sent, then);
     then();
     return {};

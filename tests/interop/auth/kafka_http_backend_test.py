@@ -1,8 +1,10 @@
 """Kafka's clients, with the HTTP back end as their authorizer."""
 
+import pytest
 from http_backend_test import PASSWORD, PORT, answer, service, urls
 from kafka_client import FETCH, METADATA, KafkaClient, one_partition
 from kafka_group_peer import CONSUMER_HEARTBEAT, NOT_AVAILABLE, ConsumerMember, await_shares
+from kafka_peer import Closed
 from logins import connect, may, running
 from warren_cluster import wait_until
 
@@ -31,7 +33,7 @@ def test_it_decides_about_each_stream_and_group_and_its_outage_is_no_denial() ->
         assert len(anna.read("open", 1, 2)) == 3
         anna.commit("group", "open", 1, 3)
         assert [(fields["permission"], fields["name"]) for _, fields in requests] == [
-            ("write", "open-1"), ("read", "open-1"), ("read", "group")]
+            ("write", "open-1"), ("read", "open-1"), ("read", "group:kafka-group")]
 
         assert [one.name for one in anna.call(METADATA, 1, topics=None).topics] == ["open"]
         member = ConsumerMember(anna, "group", "", "m")
@@ -89,4 +91,5 @@ def test_a_monitoring_user_sees_topics_only_while_it_has_the_vhost() -> None:
         with KafkaClient(ADDRESS).log_in("anna", PASSWORD) as anna:
             assert anna.call(METADATA, 1, topics=None).topics
             denied.add("vhost")
-            wait_until(lambda: not anna.call(METADATA, 1, topics=None).topics)
+            with pytest.raises(Closed):
+                wait_until(lambda: anna.call(METADATA, 1, topics=None) is None)

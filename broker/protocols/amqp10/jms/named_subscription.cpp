@@ -158,7 +158,8 @@ void NamedSubscription::consume(QueueId queue) {
 void NamedSubscription::bind(const std::string& consumer_tag) {
   const service::Binding binding{.source = definition_.exchange,
                                  .destination = queue_name(),
-                                 .routing_key = definition_.topic};
+                                 .routing_key = definition_.topic,
+                                 .is_subscription = true};
   const auto bound = [this, consumer_tag] { attached_(consumer_tag); };
   channel_.attempt([&] { return channel_->topology().bind(binding, bound); },
                    [this](const Error& error) { fail(error); });

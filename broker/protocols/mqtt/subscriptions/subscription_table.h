@@ -46,6 +46,11 @@ class SubscriptionTable {
   // Without the queues.
   const MqttInventory& inventory() const { return inventory_; }
 
+  void for_each(const auto& visit) const {
+    for (const auto& [text, subscription] : by_text_)
+      visit(subscription);
+  }
+
   // These return null if there is none.
   const Subscription* find(std::string_view text) const;
   const Subscription* find_shared(std::string_view queue) const;
