@@ -45,7 +45,8 @@ RELEASED, TODAY = "the released program", "today's program"
 REFUSALS = {1: ("of a version that this program cannot read", "no answer from"),
             2: ("and this program reads up to 2", "supports only level 2: install the version"),
             3: ("reads only up to 3", "supports only level 3: install the version"),
-            4: ("reads only up to 4", "supports only level 4: install the version")}
+            4: ("reads only up to 4", "supports only level 4: install the version"),
+            5: ("reads only up to 5", "supports only level 5: install the version")}
 
 
 class MixedCluster(MqttCluster):

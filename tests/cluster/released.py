@@ -19,7 +19,8 @@ import released_units
 COMMITS = {1: "395b6eb640f14e22666653f9853f94008d369496",
            2: "0d92d3d5c75aaa852993bc1a113ce7b5b66c9bc0",
            3: "7f3cdb92efd48352397ceb7dc7ce756ce8830fcf",
-           4: "76601ea74b120bc4ee41d126d884f92031d4afef"}
+           4: "76601ea74b120bc4ee41d126d884f92031d4afef",
+           5: "1f622170fac516a4de44f82f2ef6b0af16dc2f29"}
 LEVEL = int(os.environ.get("WARREN_TEST_RELEASED_LEVEL") or max(COMMITS))
 COMMIT = COMMITS[LEVEL]
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -35,7 +36,7 @@ foreach(library auth_backends config http json prometheus shovel node)
 endforeach()
 """
 # Also removes the release's own link order, which has some of these libraries first.
-UNOPTIMISED_FROM_LEVEL_4 = """
+UNOPTIMISED_AT_LEVEL_4 = """
 foreach(library auth catalog_group history inspect jobs federation amqp_client net tls selector
                 records amqp10_codec amqp10 mqtt_codec mqtt_state mqtt_session mqtt stomp_codec
                 stomp stream_protocol_codec stream_protocol kafka_codec kafka_groups kafka)
@@ -44,6 +45,13 @@ endforeach()
 get_target_property(sources warren-server SOURCES)
 list(FILTER sources EXCLUDE REGEX TARGET_OBJECTS)
 set_property(TARGET warren-server PROPERTY SOURCES ${sources})
+"""
+# Appended to the release's broker/quick_build.cmake.
+QUICKER_BUILD = """
+set(message_path_options ${light_options})
+list(APPEND unoptimised_sources auth/ json/ catalog_group/ history/ inspect/ jobs/ federation/
+  shovel/ amqp_client/ net/ tls/ selector/ records/ amqp10_codec/
+  "protocols/(amqp10|mqtt|stomp|stream_protocol|kafka)/")
 """
 # The linker keeps the first copy of an inline function, which must be an optimised one.
 OPTIMISED_FIRST = """
@@ -90,14 +98,19 @@ def run(*command, **options):
 
 def configure(source):
     """From level 3 on, a release combines its sources and precompiles its headers itself."""
+    if LEVEL >= 5:
+        with (source / "broker/quick_build.cmake").open("a") as rules:
+            rules.write(QUICKER_BUILD)
+        run("cmake", "--preset", "release", "--log-level=WARNING", "-DWARREN_PGO=off", cwd=source)
+        return
     with (source / "CMakeLists.txt").open("a") as rules:
         rules.write(UNOPTIMISED)
         if LEVEL == 2:
             rules.write(OPTIMISED_FIRST + SHARED_HEADERS)
             for folder in (source / "raft", source / "storage", *source.glob("broker/**/")):
                 released_units.combine(folder)
-        if LEVEL >= 4:
-            rules.write(UNOPTIMISED_FROM_LEVEL_4 + OPTIMISED_FIRST)
+        if LEVEL == 4:
+            rules.write(UNOPTIMISED_AT_LEVEL_4 + OPTIMISED_FIRST)
     without_profile = ["-DWARREN_PGO=off"] if LEVEL >= 3 else []
     run("cmake", "--preset", "release", "--log-level=WARNING", *without_profile,
         f"-DCMAKE_CXX_FLAGS_RELWITHDEBINFO={LIGHT_OPTIMISATION} -w", cwd=source)

@@ -119,16 +119,19 @@ def test_kafka_waits_for_level_4_and_then_has_the_old_streams(fleet: Fleet) -> N
             wait_until(lambda: len(client.brokers()) == 1, what="the upgraded node's address")
         if released.LEVEL == 4:
             check_that_level_5_is_awaited(client)
+        if released.LEVEL >= 4:
             check_that_a_full_partition_refuses_alike(client, one, three)
     publish(three, "mixed")
-    check_that_scram_waits(one, three)
+    if released.LEVEL < 5:
+        check_that_scram_waits(one, three)
     upgrade(two)
     upgrade(three)
     one.ctl("enable_feature_flag", "all")
     address = two.host, two.port + KAFKA_OFFSET
-    assert not scram_accepts(address, "guest", "guest")
-    two.says("has no SCRAM keys: set its password again")
-    one.ctl("change_password", "guest", "guest")
+    if released.LEVEL < 5:
+        assert not scram_accepts(address, "guest", "guest")
+        two.says("has no SCRAM keys: set its password again")
+        one.ctl("change_password", "guest", "guest")
 
     with connect(two) as client:
         wait_until(lambda: len(client.brokers()) == 3, what="the addresses of all nodes")
