@@ -1,5 +1,7 @@
 #include "broker/amqp_codec/federation_hops.h"
 
+#include <optional>
+
 #include "broker/amqp_codec/table.h"
 
 namespace warren::amqp {
@@ -19,13 +21,15 @@ std::string_view take_item(WireReader& items, char type) {
 
 bool is_hop_from(std::string_view fields, const Site& site) {
   bool has_cluster = false, has_vhost = false;
+  std::optional<bool> has_id;
   TableWalk walk(fields);
   for (TableWalk::RawField field; walk.next(field);) {
     if (field.type != 'S') continue;
     has_cluster |= field.name == "cluster-name" && field.value.substr(4) == site.cluster;
     has_vhost |= field.name == "vhost" && field.value.substr(4) == site.vhost;
+    if (field.name == hop_id_field) has_id = field.value.substr(4) == site.id;
   }
-  return has_cluster && has_vhost;
+  return has_id.value_or(has_cluster) && has_vhost;
 }
 
 }  // namespace

@@ -8,10 +8,14 @@
 namespace warren::amqp {
 
 inline constexpr std::string_view received_from_header = "x-received-from";
+// Warren's additions to the server properties, and to an item of that header.
+inline constexpr std::string_view cluster_id_property = "warren.cluster_id";
+inline constexpr std::string_view hop_id_field = "cluster-id";
 
-// A vhost in a cluster.
+// A vhost in a cluster. Names need not be unique, so a hop that has an id is compared by that.
 struct Site {
   std::string_view cluster, vhost;
+  std::string_view id = cluster;
 };
 
 // Returns false if the message has made `max_hops` hops, or has come through `site`. A header that

@@ -5,21 +5,12 @@
 #include <string>
 #include <utility>
 
-#include "broker/catalog/commands/metadata_commands.h"
 #include "broker/federation/link_rules.h"
 #include "broker/federation/record_book.h"
 
 namespace warren::federation {
 
 namespace {
-
-RecordBook stored_records(const catalog::Snapshot& catalog) {
-  RecordBook book;
-  for (const catalog::ParameterInfo* one : catalog.parameters().all())
-    if (one->component == catalog::internal_component && one->name.starts_with(LinkRecord::prefix))
-      if (auto record = LinkRecord::read(one->value)) book.put(one->name, *std::move(record));
-  return book;
-}
 
 bool loses_backlog(const LinkSpec& ended, const RecordBook& book, const Links& remaining,
                    const std::string& cluster_name) {
@@ -41,7 +32,7 @@ std::vector<EndedLink> links_ended_by(const catalog::PolicyBook& policies,
   if (before.empty()) return {};
   const Links after =
       LinkRules(catalog, std::make_shared<const catalog::PolicyBook>(policies)).all_links(catalog);
-  RecordBook book = stored_records(catalog);
+  RecordBook book = RecordBook::of(catalog);
   // A new link takes over the queue of an old one with the same address.
   for (const auto& [key, spec] : after)
     if (spec.kind == LinkKind::exchange) {

@@ -38,7 +38,7 @@ struct LinkContext {
   // The account for a URI that has neither a host nor a password, but names a user.
   std::function<amqp_client::Account(const std::string& user)> user_account;
   std::string certificate_directory;  // see shovel/certificate_files.h
-  std::string cluster_name;
+  std::string cluster_name, cluster_id;  // see auth/public_cluster_id.h
   // Never null.
   std::function<std::shared_ptr<const catalog::Snapshot>()> catalog;
   // Whether the node has its routing lease. Without it, the catalog may be out of date.
@@ -50,8 +50,9 @@ struct LinkContext {
 
   // For exchange links: the stored record, or LinkRecord::of() if there is none.
   LinkRecord record;
+  bool inherits_queue = false;  // see RecordBook::inherits_queue()
   // Returns once the record is committed, and at once if it is unchanged. A link must not declare
-  // anything at its upstream before a record with that queue has been saved.
+  // its upstream queue before a record with that queue has been saved.
   std::function<boost::asio::awaitable<shovel::Outcome<>>(LinkRecord)> save_record;
 };
 
@@ -75,7 +76,7 @@ std::unique_ptr<Link> make_exchange_link(LinkSpec spec, LinkContext context);
 std::unique_ptr<Link> make_queue_link(LinkSpec spec, LinkContext context);
 
 // One attempt to delete the upstream queue and exchanges of `context.record`. Missing ones count as
-// deleted. It fails if the queue has a consumer, or if `is_wanted` returns false just before a
+// deleted, and so do those that another cluster has claimed. It fails if the queue has a consumer, or if `is_wanted` returns false just before a
 // deletion, because the link may have been defined again. Without its lease the node would not know
 // that, so it then deletes nothing either.
 boost::asio::awaitable<shovel::Outcome<>> clean_up_exchange_link(LinkContext context,

@@ -94,6 +94,10 @@ std::string LinkRecord::name() const {
   return fmt::format("{}{}/{:016x}", prefix, link_key, place);
 }
 
+bool LinkRecord::has_same_place(const LinkRecord& other) const {
+  return link_key == other.link_key && addresses_in(*this, true) == addresses_in(other, true);
+}
+
 bool LinkRecord::names_same_queue(const LinkRecord& other) const {
   return cluster_name == other.cluster_name && vhost == other.vhost && exchange == other.exchange &&
          upstream_exchange == other.upstream_exchange && share_an_address(*this, other, false);

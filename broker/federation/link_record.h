@@ -17,7 +17,8 @@ struct LinkRecord {
 
   // These follow from the link's definition.
   std::string link_key;
-  std::string cluster_name, vhost, exchange;  // of the downstream
+  std::string cluster_name;     // as in the upstream queue's name; a rename does not change it
+  std::string vhost, exchange;  // of the downstream
   std::string upstream_name, upstream_exchange;
   std::vector<std::string> uris;
   bool keeps_resources = false;
@@ -35,6 +36,8 @@ struct LinkRecord {
   // The name of the parameter. It depends only on the link, the cluster name and the addresses.
   std::string name() const;
 
+  // True if they differ at most in what the link sets, in their accounts and in the cluster name.
+  bool has_same_place(const LinkRecord& other) const;
   // True if their upstream queues have the same name and vhost, on whichever hosts.
   bool names_same_queue(const LinkRecord& other) const;
   // True if they also have a host and port in common, whatever their accounts are.

@@ -18,7 +18,11 @@ std::string LinkSpec::key() const {
 }
 
 std::string LinkSpec::id() const {
-  return fmt::format("{:016x}", routing::stable_hash(key()));
+  return id_of_link(key());
+}
+
+std::string id_of_link(std::string_view key) {
+  return fmt::format("{:016x}", routing::stable_hash(key));
 }
 
 }  // namespace warren::federation

@@ -43,6 +43,8 @@ struct LinkSpec {
   bool operator==(const LinkSpec&) const = default;
 };
 
+std::string id_of_link(std::string_view key);
+
 // The keys of all links of one downstream exchange or queue begin with this.
 std::string key_prefix(std::string_view vhost, LinkKind kind, std::string_view name);
 

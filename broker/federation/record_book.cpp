@@ -1,6 +1,9 @@
 #include "broker/federation/record_book.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "broker/catalog/commands/metadata_commands.h"
 
 namespace warren::federation {
 
@@ -16,8 +19,53 @@ std::string_view downstream_in(std::string_view link_key) {
 
 }  // namespace
 
+RecordBook RecordBook::of(const catalog::Snapshot& catalog) {
+  RecordBook book;
+  for (const catalog::ParameterInfo* one : catalog.parameters().all())
+    if (one->component == catalog::internal_component && one->name.starts_with(LinkRecord::prefix))
+      if (auto record = LinkRecord::read(one->value)) book.put(one->name, *std::move(record));
+  return book;
+}
+
+// A link with other URIs, or under another upstream's name, may still reach the same queue.
+std::string RecordBook::cluster_name_for(LinkRecord record) const {
+  std::string best = record.cluster_name;
+  if (records_.contains(record.name())) return best;
+  int best_rank = 0;
+  for (const std::string& name : names_related_to(record.link_key)) {
+    const LinkRecord& stored = records_.at(name);
+    record.cluster_name = stored.cluster_name;
+    const int rank = record.has_same_place(stored)        ? 4
+                     : !record.names_same_queue(stored)   ? 0
+                     : record.shares_queue(stored)        ? 3
+                     : record.link_key == stored.link_key ? 2
+                                                          : 1;
+    if (rank <= best_rank) continue;
+    best = stored.cluster_name;
+    best_rank = rank;
+  }
+  return best;
+}
+
+bool RecordBook::inherits_queue(const LinkSpec& spec) const {
+  const std::string key = spec.key();
+  return std::ranges::any_of(names_related_to(key), [&](const std::string& name) {
+    return records_.at(name).link_key == key && records_.at(name).queue.empty();
+  });
+}
+
+std::vector<std::string> RecordBook::names_replaced_by(const LinkRecord& record) const {
+  std::vector<std::string> names = names_related_to(record.link_key);
+  std::erase_if(names, [&](const std::string& name) {
+    const LinkRecord& stored = records_.at(name);
+    return stored.cluster_name == record.cluster_name || !stored.has_same_place(record);
+  });
+  return names;
+}
+
 LinkRecord RecordBook::record_for(const LinkSpec& spec, const std::string& cluster_name) const {
   LinkRecord record = LinkRecord::of(spec, cluster_name);
+  record.cluster_name = cluster_name_for(record);
   if (const auto stored = records_.find(record.name()); stored != records_.end()) {
     record.upstream_cluster = stored->second.upstream_cluster;
     record.queue = stored->second.queue;

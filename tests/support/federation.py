@@ -65,6 +65,13 @@ class Site:
     def cluster_name(self) -> str:
         return str(self.api.get("cluster-name")["name"])
 
+    @property
+    def cluster_id(self) -> str:
+        """As a hop records it. RabbitMQ reports none, so there it is the name."""
+        with self.connect() as connection:
+            properties = connection._impl.server_properties
+        return str(properties.get("warren.cluster_id", properties["cluster_name"]))
+
     def connect(self) -> pika.BlockingConnection:
         """The connection is closed with the site."""
         self.connections.append(pika.BlockingConnection(

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/federation/exchange/command_channel.h"
+#include "broker/federation/exchange/queue_claim.h"
 #include "broker/federation/exchange/upstream_names.h"
 #include "broker/federation/link_runner.h"
 
@@ -32,6 +33,8 @@ CleanupStep delete_resources(CommandChannel& commands, UpstreamNames names,
   if (!queue && queue.error().contains(fmt::format("vhost {} not found", names.upstream().vhost)))
     co_return shovel::Outcome<>();
   if (!queue && !commands.is_not_found()) co_return std::unexpected(queue.error());
+  const auto holder = co_await find_claim_holder(commands, names);
+  if (!holder || *holder == ClaimHolder::another_cluster) co_return shovel::without_value(holder);
   if (queue && queue->consumer_count > 0)
     co_return shovel::fault("the queue '{}' still has a consumer", names.queue());
   // A 404 can also mean that the queue's node is down, so the deletion is sent anyway.
@@ -41,6 +44,9 @@ CleanupStep delete_resources(CommandChannel& commands, UpstreamNames names,
     if (done)
       done = co_await delete_if_wanted<amqp::ExchangeDeleteOk>(
           commands, amqp::ExchangeDelete{.exchange = names.exchange(letter)}, permission);
+  if (done && *holder == ClaimHolder::this_cluster)
+    done = co_await delete_if_wanted<amqp::ExchangeDeleteOk>(
+        commands, amqp::ExchangeDelete{.exchange = names.claim()}, permission);
   co_return done;
 }
 
@@ -62,7 +68,7 @@ boost::asio::awaitable<shovel::Outcome<>> clean_up_exchange_link(LinkContext con
     if (!route) co_return std::unexpected(route.error());
     const std::string vhost = route->upstream.vhost.value_or("");
     const auto names = UpstreamNames::of({record.upstream_cluster, vhost, record.upstream_exchange},
-                                         {record.cluster_name, record.vhost, record.exchange});
+                                         {record.cluster_name, record.vhost, record.exchange, context.cluster_id});
     if (!names || (by_vhost.contains(vhost) && by_vhost[vhost])) continue;
     // Only the details of an error tell that the vhost is gone, so they are hidden afterwards.
     amqp_client::Uri address = route->upstream;

@@ -5,10 +5,14 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 
+#include "broker/amqp_codec/federation_hops.h"
 #include "broker/federation/engine_terms.h"
 #include "broker/federation/exchange/hop_recorder.h"
+#include "broker/federation/exchange/queue_claim.h"
 #include "broker/federation/exchange/upstream_binder.h"
 #include "broker/federation/link_runner.h"
 #include "broker/shovel/transfer_engine.h"
@@ -22,12 +26,24 @@ namespace {
 constexpr std::int64_t link_consumer_timeout_ms = INT32_MAX;
 // Most backups pause the links for a shorter time, which is not worth a warning for each.
 constexpr std::chrono::seconds long_pause{10};
+constexpr std::chrono::seconds claim_patience{5};
+
+ExchangeSite upstream_site(const amqp::FieldTable& properties, const Route& route,
+                           const LinkSpec& spec) {
+  const std::string name(properties.as_string("cluster_name").value_or(""));
+  // An older Warren has an id too, which its upgraded nodes would not recognise in its name.
+  const std::string_view default_id =
+      properties.as_string("product") == "Warren" ? std::string_view() : name;
+  return {name, route.upstream.vhost.value_or(""), spec.source,
+          std::string(properties.as_string(amqp::cluster_id_property).value_or(default_id))};
+}
 
 // The running coroutine shares it, and may outlive the link.
 class ExchangeTransfer {
  public:
   ExchangeTransfer(LinkSpec spec, LinkContext context)
       : runner_(std::move(spec), std::move(context)),
+        record_(runner_.context().record),
         engine_(runner_.context().executor, runner_.context().budget, runner_.context().pool) {
     engine_.ask_for_native_frames();
   }
@@ -39,6 +55,7 @@ class ExchangeTransfer {
   void stop() {
     runner_.stop();
     engine_.abort();
+    if (claiming_) claiming_->abort();
     if (binder_) binder_->stop();
   }
 
@@ -73,27 +90,54 @@ class ExchangeTransfer {
   }
 
   Step connect_and_transfer(Route route) {
-    const LinkSpec& spec = runner_.spec();
     if (auto opened =
             co_await engine_.open(route.upstream, route.downstream, runner_.connection_name());
         !opened)
       co_return opened;
-    const std::string cluster(
-        engine_.source().server_properties().as_string("cluster_name").value_or(""));
-    const auto names = UpstreamNames::of({cluster, route.upstream.vhost.value_or(""), spec.source},
-                                         {runner_.context().cluster_name, spec.vhost, spec.name});
+    const auto names = co_await claim(route);
     if (!names) co_return std::unexpected(names.error());
-    LinkRecord record = runner_.context().record;
-    record.upstream_cluster = cluster;
-    record.queue = names->queue();
-    if (auto saved = co_await runner_.context().save_record(std::move(record)); !saved)
-      co_return saved;
+    if (auto saved = co_await save_record(*names); !saved) co_return saved;
     if (runner_.is_stopping()) co_return shovel::fault("stopped");
     binder_ = std::make_unique<UpstreamBinder>(runner_, bindings_, route, *names,
                                                [this] { update_status(); });
     if (auto declared = co_await binder_->declare_queue(); !declared) co_return declared;
     using boost::asio::experimental::awaitable_operators::operator&&;
     co_return co_await (transfer(std::move(route), *names) && binder_->run());
+  }
+
+  CommandChannel::Pending<UpstreamNames> claim(Route route) {
+    const LinkSpec& spec = runner_.spec();
+    const LinkContext& context = runner_.context();
+    const auto wanted = UpstreamNames::of(
+        upstream_site(engine_.source().server_properties(), route, spec),
+        {context.cluster_name, spec.vhost, spec.name, context.cluster_id}, record_.cluster_name);
+    if (!wanted) co_return wanted;
+    if (runner_.is_stopping()) co_return shovel::fault("stopped");
+    const QueueTitle title = !record_.queue.empty()   ? QueueTitle::used
+                             : context.inherits_queue ? QueueTitle::inherited
+                                                      : QueueTitle::none;
+    claiming_ =
+        std::make_unique<CommandChannel>(std::make_shared<shovel::AsyncEvent>(context.executor),
+                                         context.pool, route.upstream, runner_.connection_name());
+    auto names = co_await claim_queue(*claiming_, *wanted, title, claim_patience);
+    claiming_.reset();
+    if (names && names->queue() != wanted->queue())
+      runner_.note_error(fmt::format(
+          "another cluster uses the upstream's queue '{}', so the link uses '{}'. If that cluster "
+          "is gone, move the first queue's messages with a shovel, and delete it",
+          wanted->queue(), names->queue()));
+    co_return names;
+  }
+
+  Step save_record(UpstreamNames names) {
+    if (runner_.is_stopping()) co_return shovel::fault("stopped");
+    LinkRecord record = record_;
+    record.cluster_name = names.known_as();
+    record.upstream_cluster = names.upstream().cluster;
+    record.queue = names.queue();
+    const shovel::Outcome<> saved = co_await runner_.context().save_record(record);
+    if (saved) record_ = std::move(record);
+    co_return saved;
   }
 
   Step transfer(Route route, UpstreamNames names) {
@@ -164,6 +208,8 @@ class ExchangeTransfer {
 
   void update_status() {
     if (!binder_ || runner_.is_stopping()) return;
+    if (binder_->is_displaced())
+      return engine_.source_end().close("another cluster has taken over the link's queue");
     if (!engine_.allowance()->is_paused()) unpaused_at_ = shovel::Clock::now();
     const std::string& error = refusal_.empty() ? binder_->problem() : refusal_;
     if (error != reported_error_ && !error.empty()) runner_.set_error(error);
@@ -187,8 +233,10 @@ class ExchangeTransfer {
   }
 
   LinkRunner runner_;
+  LinkRecord record_;
   BindingTracker bindings_;
   shovel::TransferEngine engine_;
+  std::unique_ptr<CommandChannel> claiming_;
   std::unique_ptr<UpstreamBinder> binder_;  // only while both ends are connected
   std::string refusal_;                     // why the link cannot publish its next message
   std::string reported_error_;

@@ -54,6 +54,7 @@ HopRecorder::HopRecorder(const UpstreamNames& names, const std::string& uri,
         {"uri", uri}, {"exchange", downstream_.exchange}, {"redelivered", redelivered}};
     if (!upstream.cluster.empty()) item.add("cluster-name", upstream.cluster);
     item.add("vhost", upstream.vhost);
+    if (!upstream.id.empty()) item.add(std::string(amqp::hop_id_field), upstream.id);
     amqp::write_value(items_.at(redelivered ? 1 : 0), std::move(item));
   }
 }
@@ -61,7 +62,7 @@ HopRecorder::HopRecorder(const UpstreamNames& names, const std::string& uri,
 bool HopRecorder::may_forward(const shovel::Message& message) const {
   const auto headers = amqp::scan_properties(message.properties).value().headers;
   return !headers ||
-         amqp::may_forward(*headers, max_hops_, {downstream_.cluster, downstream_.vhost});
+         amqp::may_forward(*headers, max_hops_, {downstream_.cluster, downstream_.vhost, downstream_.id_or_name()});
 }
 
 HopRecorder::Verdict HopRecorder::apply(shovel::Message& message) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/amqp_codec/table.h"
+#include "broker/federation/exchange/queue_claim.h"
 
 namespace warren::federation {
 
@@ -21,6 +22,8 @@ constexpr std::size_t bindings_per_refresh = 1024;
 
 // A silent connection fails only after a minute, but the status should tell of it earlier.
 constexpr std::chrono::seconds check_patience{10};
+// The consumer of a node that has failed stays until the upstream misses its heartbeats.
+constexpr std::chrono::seconds stale_consumer_patience{90};
 
 shovel::Clock::duration check_interval(const Upstream& settings) {
   return std::clamp<shovel::Clock::duration>(settings.reconnect_delay, std::chrono::seconds(1),
@@ -64,6 +67,10 @@ CommandChannel::Pending<> UpstreamBinder::declare_queue() {
   }
   if (!declared) co_return cannot("declare the queue", queue, declared.error());
   ready_messages_ = declared->message_count;
+  // The claim is auto-delete, so this makes it end with the queue.
+  const auto bound = co_await commands_.call<amqp::QueueBindOk>(
+      amqp::QueueBind{.queue = queue, .exchange = names_.claim()});
+  if (!bound && commands_.refusal() == 0) co_return cannot("bind the queue", queue, bound.error());
   co_return shovel::Outcome<>();
 }
 
@@ -112,6 +119,11 @@ void UpstreamBinder::report() {
     problem_ =
         fmt::format("the upstream refuses {} of the link's bindings, and the others still work. {}",
                     refused, bindings_.refusal());
+  else if (shared_since_ && shovel::Clock::now() > *shared_since_ + stale_consumer_patience)
+    problem_ = fmt::format(
+        "the upstream's queue '{}' has another consumer, which takes some of the link's messages. "
+        "Stop it. If it is the link of another cluster, rename or upgrade that cluster",
+        names_.queue());
   on_change_();
 }
 
@@ -240,6 +252,22 @@ UpstreamBinder::Step UpstreamBinder::send_bindings() {
   co_return cannot("bind to the exchange", source, done.error());
 }
 
+// A link that takes over a claim may not have seen the consumer of its holder.
+UpstreamBinder::Step UpstreamBinder::check_consumers(std::uint32_t count) {
+  if (count <= 1) {
+    shared_since_.reset();
+    co_return shovel::Outcome<>();
+  }
+  if (!shared_since_) shared_since_ = shovel::Clock::now();
+  const auto holder = co_await find_claim_holder(commands_, names_);
+  if (!holder) co_return cannot("look for the exchange", names_.claim(), holder.error());
+  if (*holder != ClaimHolder::another_cluster) co_return shovel::Outcome<>();
+  is_displaced_ = true;
+  stop();
+  on_change_();
+  co_return shovel::fault("stopped");
+}
+
 UpstreamBinder::Step UpstreamBinder::check() {
   const std::string& queue = names_.queue();
   const std::string own = names_.exchange(letter_.value_or(Letter::b));
@@ -247,6 +275,7 @@ UpstreamBinder::Step UpstreamBinder::check() {
       amqp::QueueDeclare{.queue = queue, .passive = true});
   if (!counted) co_return cannot("inspect the queue", queue, counted.error());
   ready_messages_ = counted->message_count;
+  if (shovel::Outcome<> done = co_await check_consumers(counted->consumer_count); !done) co_return done;
   for (const std::string* exchange : {&names_.upstream().exchange, &own}) {
     const shovel::Outcome<bool> exists = co_await commands_.has_exchange(*exchange);
     if (!exists) co_return cannot("look for the exchange", *exchange, exists.error());

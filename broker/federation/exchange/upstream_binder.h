@@ -39,6 +39,8 @@ class UpstreamBinder {
   const std::string& problem() const { return problem_; }
   // The upstream has not answered the periodic check for many seconds.
   bool is_overdue() const;
+  // Another cluster has claimed the queue since this link did.
+  bool is_displaced() const { return is_displaced_; }
   // In the queue, at the last check.
   std::uint64_t ready_messages() const { return ready_messages_; }
 
@@ -54,6 +56,7 @@ class UpstreamBinder {
   // Returns the commands that it has sent.
   std::vector<BindingCommand> write_commands(std::vector<BindingCommand> commands, bool no_wait);
   Step check();
+  Step check_consumers(std::uint32_t count);
   void report();
 
   LinkRunner& runner_;
@@ -65,9 +68,10 @@ class UpstreamBinder {
   std::deque<SwitchStep> plan_;
   std::optional<Letter> letter_;  // of the exchange that gets the bindings; none without a plan
   shovel::Clock::time_point next_check_;
+  std::optional<shovel::Clock::time_point> shared_since_;  // the queue has several consumers
   std::string problem_;
   std::uint64_t ready_messages_ = 0, checks_ = 0, messages_at_refresh_ = 0;
-  bool is_complete_ = false, has_switched_ = false, is_stopping_ = false;
+  bool is_complete_ = false, has_switched_ = false, is_stopping_ = false, is_displaced_ = false;
   bool needs_replies_ = false;  // a batch without replies has failed at an unknown command
 };
 

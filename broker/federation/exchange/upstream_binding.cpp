@@ -26,7 +26,7 @@ std::optional<std::int64_t> hops_of_last_link(const amqp::FieldValue& bound_from
 bool was_bound_at(const amqp::FieldArray& links, const ExchangeSite& site) {
   return std::ranges::any_of(links.values, [&](const amqp::FieldValue& value) {
     const auto* link = value.get_if<amqp::FieldTable>();
-    return link != nullptr && link->as_string("cluster-name") == site.cluster &&
+    return link != nullptr && link->as_string("cluster-name") == site.id_or_name() &&
            link->as_string("vhost") == site.vhost;
   });
 }
@@ -69,7 +69,7 @@ std::optional<amqp::FieldTable> UpstreamBinding::arguments_for(const UpstreamNam
   const ExchangeSite& here = names.downstream();
   links.values.insert(
       links.values.begin(),
-      amqp::FieldTable{{"cluster-name", here.cluster},
+      amqp::FieldTable{{"cluster-name", names.downstream_label(max_hops)},
                        {"vhost", here.vhost},
                        {"exchange", fmt::format("{}:{} {}", here.vhost, here.exchange,
                                                 static_cast<char>(letter))},

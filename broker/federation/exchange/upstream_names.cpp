@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "broker/amqp_codec/table.h"
+#include "broker/base/utf8.h"
 #include "broker/routing/hop_limit.h"
+#include "broker/routing/stable_hash.h"
 
 namespace warren::federation {
 
@@ -13,8 +15,8 @@ namespace {
 
 constexpr const char* internal_purpose_argument = "x-internal-purpose";
 
-std::string upstream_queue_name(const ExchangeSite& upstream, const ExchangeSite& downstream) {
-  std::string name = fmt::format("federation: {} -> {}", upstream.exchange, downstream.cluster);
+std::string upstream_queue_name(const ExchangeSite& upstream, const ExchangeSite& downstream, std::string_view known_as) {
+  std::string name = fmt::format("federation: {} -> {}", upstream.exchange, known_as);
   if (downstream.vhost != upstream.vhost)
     return fmt::format("{}:{}:{}", name, downstream.vhost, downstream.exchange);
   if (downstream.exchange != upstream.exchange)
@@ -24,19 +26,25 @@ std::string upstream_queue_name(const ExchangeSite& upstream, const ExchangeSite
 
 }  // namespace
 
-UpstreamNames::UpstreamNames(ExchangeSite upstream, ExchangeSite downstream)
+UpstreamNames::UpstreamNames(ExchangeSite upstream, ExchangeSite downstream, std::string_view known_as)
     : upstream_(std::move(upstream)),
       downstream_(std::move(downstream)),
-      queue_(upstream_queue_name(upstream_, downstream_)) {}
+      known_as_(known_as.empty() ? downstream_.cluster : known_as),
+ queue_(upstream_queue_name(upstream_, downstream_, known_as_)) {}
 
-shovel::Outcome<UpstreamNames> UpstreamNames::of(ExchangeSite upstream, ExchangeSite downstream) {
-  UpstreamNames names(std::move(upstream), std::move(downstream));
+shovel::Outcome<UpstreamNames> UpstreamNames::of(ExchangeSite upstream, ExchangeSite downstream, std::string_view known_as) {
+  UpstreamNames names(std::move(upstream), std::move(downstream), known_as);
   const std::string longest = names.exchange(Letter::a);
   if (longest.size() <= amqp::short_string_limit) return names;
   return shovel::fault(
       "the link's name at the upstream, '{}', has {} bytes, but AMQP allows {}. Use a shorter name "
       "for the exchange, the vhost or the cluster",
       longest, longest.size(), amqp::short_string_limit);
+}
+
+shovel::Outcome<UpstreamNames> UpstreamNames::next() const {
+  const auto suffix = static_cast<std::uint32_t>(routing::stable_hash(known_as_ + downstream_.id));
+  return of(upstream_, downstream_, fmt::format("{}-{:08x}", downstream_.cluster, suffix));
 }
 
 std::string UpstreamNames::exchange(Letter letter) const {
@@ -57,7 +65,7 @@ amqp::ExchangeDeclare UpstreamNames::exchange_declaration(Letter letter,
   amqp::ExchangeDeclare declare = fanout_declaration(letter);
   declare.type = "x-federation-upstream";
   declare.arguments = {{routing::max_hops_argument, std::int64_t{settings.max_hops}},
-                       {routing::downstream_name_argument, downstream_.cluster},
+                       {routing::downstream_name_argument, downstream_label(settings.max_hops)},
                        {routing::downstream_vhost_argument, downstream_.vhost},
                        {internal_purpose_argument, "federation"}};
   return declare;
@@ -70,6 +78,18 @@ amqp::ExchangeDeclare UpstreamNames::fanout_declaration(Letter letter) const {
           .auto_delete = true,
           .internal = true,
           .arguments = {{internal_purpose_argument, "federation"}}};
+}
+
+// This is the only argument that brokers compare. Its value needs the write permission, so it
+// begins like the link's other names.
+amqp::ExchangeDeclare UpstreamNames::claim_declaration() const {
+  const std::string owner = " " + downstream_.id;
+  amqp::ExchangeDeclare declare = fanout_declaration(Letter::a);
+  declare.exchange = claim();
+  declare.arguments.add(
+      "alternate-exchange",
+      std::string(utf8_prefix(queue_, amqp::short_string_limit - owner.size())) + owner);
+  return declare;
 }
 
 amqp::ExchangeDeclare UpstreamNames::source_declaration(const Declaration& downstream) const {

@@ -1,8 +1,11 @@
 // The names and declarations of what an exchange link creates at its upstream. They are RabbitMQ's,
-// so that a link of either broker can take over the other's queue. Pure: any thread.
+// so that a link of either broker can take over the other's queue. Only the claim is Warren's own.
+// Pure: any thread.
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "broker/amqp_codec/methods_topology.h"
 #include "broker/federation/link_spec.h"
@@ -13,6 +16,9 @@ namespace warren::federation {
 // One end of a link.
 struct ExchangeSite {
   std::string cluster, vhost, exchange;
+  std::string id{};  // empty for a Warren that reports none; another broker's is its name
+
+  const std::string& id_or_name() const { return id.empty() ? cluster : id; }
 };
 
 // The link has one of two exchanges at its upstream, and replaces it with the other.
@@ -20,27 +26,39 @@ enum class Letter : char { a = 'A', b = 'B' };
 
 class UpstreamNames {
  public:
-  // Fails if a name would be longer than AMQP allows.
-  static shovel::Outcome<UpstreamNames> of(ExchangeSite upstream, ExchangeSite downstream);
+  // Fails if a name would be longer than AMQP allows. `known_as` replaces the name of the
+  // downstream's cluster in all names.
+  static shovel::Outcome<UpstreamNames> of(ExchangeSite upstream, ExchangeSite downstream,
+                                           std::string_view known_as = {});
 
   const ExchangeSite& upstream() const { return upstream_; }
   const ExchangeSite& downstream() const { return downstream_; }
   const std::string& queue() const { return queue_; }
   std::string exchange(Letter letter) const;
+  std::string claim() const { return queue_ + " C"; }
+  const std::string& known_as() const { return known_as_; }
+  // The names to try if another cluster has these. They differ for each cluster.
+  shovel::Outcome<UpstreamNames> next() const;
+  // What the upstream compares in order to detect cycles. With one hop it has none to detect.
+  const std::string& downstream_label(std::uint32_t max_hops) const {
+    return max_hops > 1 ? downstream_.id_or_name() : downstream_.cluster;
+  }
 
   amqp::QueueDeclare queue_declaration(const Upstream& settings) const;
   // Of type x-federation-upstream.
   amqp::ExchangeDeclare exchange_declaration(Letter letter, const Upstream& settings) const;
   // For an upstream without that type.
   amqp::ExchangeDeclare fanout_declaration(Letter letter) const;
+  // An exchange that routes nothing. The upstream refuses to declare it for a second cluster.
+  amqp::ExchangeDeclare claim_declaration() const;
   // For an upstream that lacks the federated exchange.
   amqp::ExchangeDeclare source_declaration(const Declaration& downstream) const;
 
  private:
-  UpstreamNames(ExchangeSite upstream, ExchangeSite downstream);
+  UpstreamNames(ExchangeSite upstream, ExchangeSite downstream, std::string_view known_as);
 
   ExchangeSite upstream_, downstream_;
-  std::string queue_;
+  std::string known_as_, queue_;
 };
 
 }  // namespace warren::federation

@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "broker/federation/upstream.h"
 #include "broker/shovel/definition.h"
 
 namespace warren::migration {
@@ -83,8 +84,10 @@ Outcome<std::string> store_parameter(const Api& api, const json::value& row,
   if (member(value, shovel::paused_key) == json::value(false)) value.erase(shovel::paused_key);
   for (const auto& [key, changed] : changes)
     value[key] = changed;
-  const Outcome<Api::Response> response =
-      api.request("PUT", parameter_path(row), json::object{{"value", std::move(value)}});
+  json::object body{{"value", std::move(value)}};
+  if (const json::value& links = member(row, federation::inherited_links_member); !links.is_null())
+    body[federation::inherited_links_member] = links;
+  const Outcome<Api::Response> response = api.request("PUT", parameter_path(row), body);
   if (!response) return std::unexpected(response.error());
   if (response->status < 300) return "";
   std::string error = api.error_of(parameter_path(row), *response);

@@ -115,7 +115,7 @@ Outcome<> FederationHandover::add_to_plan(const std::string& vhost, HandoverPlan
       "Their messages wait upstream until the command is run again.",
       vhost));
   if (!survey->has_exchange_links && !flag_at(saved, "has_exchange_links")) return {};
-  if (const std::string name = text_at(context_.source.inventory.overview, "cluster_name");
+  if (const std::string& name = survey->cluster_name;
       name != text_at(context_.destination.inventory.overview, "cluster_name"))
     plan.notes.push_back(fmt::format(
         "The destination gets the cluster name '{}', which the exchange links of vhost '{}' need.",
@@ -158,6 +158,8 @@ Outcome<> FederationHandover::run(const std::string& vhost, const std::string& e
   if (!links) return without_value(links);
   return move(vhost, {{"upstreams", upstreams},
                       {"links", *links},
+                      {"inherited", survey->inherited},
+                      {"cluster_name", survey->cluster_name},
                       {"has_exchange_links", survey->has_exchange_links},
                       {"limits_connections",
                        survey->has_exchange_links && context_.source.inventory.is_rabbitmq()}});
@@ -239,7 +241,8 @@ Outcome<> FederationHandover::stop_at_source(const std::string& vhost, json::obj
 // Returns the refusals. The name of an exchange link's upstream queue contains the cluster's name.
 Outcome<StartProblems> FederationHandover::store_at_destination(const json::object& saved) const {
   const Api& api = context_.destination.api;
-  const std::string name = text_at(context_.source.inventory.overview, "cluster_name");
+  std::string name = text_at(saved, "cluster_name");
+  if (name.empty()) name = text_at(context_.source.inventory.overview, "cluster_name");
   const Outcome<json::value> own_name = api.get("cluster-name");
   if (!own_name) return std::unexpected(own_name.error());
   if (flag_at(saved, "has_exchange_links") && text_at(*own_name, "name") != name) {
@@ -251,8 +254,10 @@ Outcome<StartProblems> FederationHandover::store_at_destination(const json::obje
   }
   StartProblems refusals;
   for (const json::value& row : items_at(saved, "upstreams")) {
-    const auto refusal =
-        store_unless_active(context_.destination, upstream_successor(context_, row));
+    json::value successor = upstream_successor(context_, row);
+    successor.get_object()[federation::inherited_links_member] =
+        member(member(saved, "inherited"), text_at(row, "name"));
+    const auto refusal = store_unless_active(context_.destination, successor);
     if (!refusal) return std::unexpected(refusal.error());
     if (!refusal->empty()) refusals[parameter_title(row)] = {*refusal, true};
   }

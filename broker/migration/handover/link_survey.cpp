@@ -1,6 +1,7 @@
 #include "broker/migration/handover/link_survey.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "broker/federation/upstream.h"
@@ -45,9 +46,58 @@ Outcome<std::string> upstream_obstacle(const HandoverContext& context, const jso
   return "none of its links is running at the source. Run the command again when one is";
 }
 
+// Other brokers name every upstream queue after their cluster.
+Outcome<bool> inherits_queue_names(const HandoverSide& destination) {
+  if (destination.inventory.is_rabbitmq()) return false;
+  const Outcome<json::value> flags = get_if_present(destination.api, "feature-flags");
+  if (!flags) return std::unexpected(flags.error());
+  return std::ranges::any_of(items_of(*flags), [](const json::value& flag) {
+    return text_at(flag, "name") == "level_6";
+  });
+}
+
+json::object inherited_link(const json::value& link, const std::string& cluster_name) {
+  const std::string known_as = text_at(link, "known_as");
+  return {{"exchange", text_at(link, "exchange")},
+          {"upstream_exchange", text_at(link, "upstream_exchange")},
+          {"known_as", known_as.empty() ? cluster_name : known_as}};
+}
+
+// Sets the name that the destination needs. Returns why it cannot get that, or an empty string.
+Outcome<std::string> choose_cluster_name(const HandoverContext& context, const std::string& vhost,
+                                         const json::value& links_there, LinkSurvey& survey) {
+  const Outcome<bool> inherits = inherits_queue_names(context.destination);
+  if (!inherits) return std::unexpected(inherits.error());
+  if (*inherits) return "";
+  std::set<std::string> names;
+  for (const auto& [upstream, links] : std::exchange(survey.inherited, {}))
+    for (const json::value& link : items_of(links))
+      names.insert(text_at(link, "known_as"));
+  if (names.size() > 1)
+    return fmt::format(
+        "its upstream queues are named after both '{}' and '{}', but the destination can use only "
+        "one name. Let their backlog drain, and move the upstreams yourself",
+        *names.begin(), *names.rbegin());
+  if (!names.empty()) survey.cluster_name = *names.begin();
+  const Outcome<json::value> own_name = context.destination.api.get("cluster-name");
+  if (!own_name) return std::unexpected(own_name.error());
+  const auto would_lose_backlog = [&](const json::value& link) {
+    return is_exchange_link(link) &&
+           (text_at(link, "vhost") != vhost || text_at(link, "status") != "paused");
+  };
+  if (text_at(*own_name, "name") == survey.cluster_name ||
+      std::ranges::none_of(items_of(links_there), would_lose_backlog))
+    return "";
+  return fmt::format(
+      "to take over the backlog, the destination needs the cluster name '{}', but its own exchange "
+      "links would then lose theirs. When they have none, run 'warrenctl set_cluster_name', and "
+      "then this command again",
+      survey.cluster_name);
+}
+
 // Why the destination cannot take over any link of the vhost. Empty if it can.
 Outcome<std::string> vhost_obstacle(const HandoverContext& context, const std::string& vhost,
-                                    const json::array& needed_policies, bool has_exchange_links) {
+                                    const json::array& needed_policies, LinkSurvey& survey) {
   const Api& api = context.destination.api;
   const Outcome<json::value> links = get_if_present(api, "federation-links");
   if (!links) return std::unexpected(links.error());
@@ -63,22 +113,8 @@ Outcome<std::string> vhost_obstacle(const HandoverContext& context, const std::s
           "{} does not federate at the destination. Set it there, and run the command again",
           title_of("policies", policy));
   }
-  if (!has_exchange_links) return "";
-  const std::string name = text_at(context.source.inventory.overview, "cluster_name");
-  const Outcome<json::value> own_name = api.get("cluster-name");
-  if (!own_name) return std::unexpected(own_name.error());
-  const auto would_lose_backlog = [&](const json::value& link) {
-    return is_exchange_link(link) &&
-           (text_at(link, "vhost") != vhost || text_at(link, "status") != "paused");
-  };
-  if (text_at(*own_name, "name") == name ||
-      std::ranges::none_of(items_of(*links), would_lose_backlog))
-    return "";
-  return fmt::format(
-      "to take over the backlog, the destination needs the cluster name '{}', but its own exchange "
-      "links would then lose theirs. When they have none, run 'warrenctl set_cluster_name', and "
-      "then this command again",
-      name);
+  if (!survey.has_exchange_links) return "";
+  return choose_cluster_name(context, vhost, *links, survey);
 }
 
 }  // namespace
@@ -109,7 +145,7 @@ Outcome<LinkSurvey> LinkSurvey::of(const HandoverContext& context, const std::st
   const bool has_plugin_connections = std::ranges::any_of(*connections, [&](const auto& one) {
     return one.is_internal && one.vhost == vhost && !one.label.starts_with("Shovel");
   });
-  LinkSurvey survey;
+  LinkSurvey survey{.cluster_name = text_at(context.source.inventory.overview, "cluster_name")};
   survey.has_exchange_links =
       links->is_null() && std::ranges::any_of(policies, [](const json::value& policy) {
         return !text_at(policy, "apply-to").ends_with("queues");
@@ -128,6 +164,11 @@ Outcome<LinkSurvey> LinkSurvey::of(const HandoverContext& context, const std::st
     for (const json::value& link : items_of(*links)) {
       if (text_at(link, "upstream") != text_at(row, "name")) continue;
       survey.has_exchange_links |= is_exchange_link(link);
+      if (is_exchange_link(link))
+        survey.inherited.emplace(text_at(row, "name"), json::array())
+            .first->value()
+            .get_array()
+            .push_back(inherited_link(link, survey.cluster_name));
       if (is_connected_link(link)) survey.links.push_back(link);
     }
   }
@@ -138,7 +179,7 @@ Outcome<LinkSurvey> LinkSurvey::of(const HandoverContext& context, const std::st
         "again");
   if (survey.upstreams.empty()) return survey;
   const Outcome<std::string> why = vhost_obstacle(
-      context, vhost, is_imported ? policies : json::array(), survey.has_exchange_links);
+      context, vhost, is_imported ? policies : json::array(), survey);
   if (!why) return std::unexpected(why.error());
   if (!why->empty()) survey.leave_all(*why);
   return survey;

@@ -23,6 +23,8 @@ struct LinkSurvey {
   json::array links;      // their connected links, if the source lists them
   std::vector<Left> left;
   bool has_exchange_links = false;
+  json::object inherited;    // the values of federation::inherited_links_member, by upstream
+  std::string cluster_name;  // that the destination gets for the exchange links
 
   // `policies` are the source's that federate in `vhost`. With `is_imported`, the destination must
   // have them too.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "broker/auth/public_cluster_id.h"
 #include "broker/node/jobs/link_listing.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/spawn.h"
@@ -57,9 +58,10 @@ void LinkJobs::follow(std::shared_ptr<const catalog::Snapshot> catalog) {
     replace(key);
     records_->on_link_changed(key);
   }
-  // The names of upstream queues contain the cluster's name.
+  // Links recognise their own cluster in the hops of messages.
   if (context_.cluster_name != catalog_->cluster_name()) {
     context_.cluster_name = catalog_->cluster_name();
+    context_.cluster_id = auth::public_cluster_id(*catalog_);
     for (const auto& [key, spec] : table_.links())
       replace(key);
     records_->review_all();
@@ -106,6 +108,7 @@ void LinkJobs::start_links() {
     federation::LinkContext context = context_;
     if (spec.kind == federation::LinkKind::exchange) {
       context.record = records_->book().record_for(spec, context.cluster_name);
+      context.inherits_queue = records_->book().inherits_queue(spec);
       owned.link = federation::make_exchange_link(spec, std::move(context));
       owned.exchange = {spec.vhost, spec.name};
       exchange_links.emplace(owned.exchange, owned.link.get());

@@ -172,8 +172,11 @@ boost::asio::awaitable<shovel::Outcome<>> LinkRecords::save(std::weak_ptr<LinkRe
   while (!wait->result) {
     auto self = weak.lock();
     if (!self) co_return shovel::fault("this node is stopping");
+    const auto replaced = self->book_.names_replaced_by(record);
+    for (const std::string& other : replaced)
+      self->writer_.erase(other);
     // A write that is in flight may be the deletion of an earlier record of this link.
-    if (!is_sent && !self->writer_.is_writing(name)) {
+    if (!is_sent && replaced.empty() && !self->writer_.is_writing(name)) {
       const auto catalog = self->writer_.catalog();
       const auto* stored = catalog->parameters().find({"", catalog::internal_component, name});
       if (stored != nullptr && stored->value == record.text()) co_return shovel::Outcome<>();

@@ -5,9 +5,11 @@
 #include <cstddef>
 #include <utility>
 #include <variant>
+#include "broker/amqp_codec/federation_hops.h"
 #include "broker/amqp_codec/native_frames.h"
 #include "broker/amqp_codec/retry_frames.h"
 #include "broker/amqp_codec/table.h"
+#include "broker/auth/public_cluster_id.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/client_description.h"
@@ -52,19 +54,21 @@ std::string mechanisms_for(const Settings& settings, const net::ConnectionInfo& 
   return names;
 }
 
-amqp::ConnectionStart make_start(const Settings& settings, std::string_view cluster_name,
+amqp::ConnectionStart make_start(const Settings& settings, const catalog::Snapshot& catalog,
                                  const net::ConnectionInfo& connection) {
   amqp::FieldTable can;
   for (std::string_view name : capabilities)
     can.add(std::string(name), true);
   amqp::ConnectionStart start;
   start.server_properties.add("capabilities", std::move(can));
-  start.server_properties.add("cluster_name", cluster_name);
+  start.server_properties.add("cluster_name", catalog.cluster_name());
   start.server_properties.add("copyright", settings.copyright);
   start.server_properties.add("information", settings.information);
   start.server_properties.add("platform", settings.platform);
   start.server_properties.add("product", settings.product);
   start.server_properties.add("version", settings.version);
+  start.server_properties.add(std::string(amqp::cluster_id_property),
+                              auth::public_cluster_id(catalog));
   start.mechanisms.value = mechanisms_for(settings, connection);
   start.locales.value = "en_US";
   return start;
@@ -93,7 +97,7 @@ Handshake::Handshake(const Settings& settings, service::Client& client, Transpor
 void Handshake::start() {
   step_ = Step::starting;
   output_.method(ChannelNumber{0},
-                 make_start(settings_, client_.context().catalog().cluster_name(), stream_.info()));
+                 make_start(settings_, client_.context().catalog(), stream_.info()));
 }
 
 Result<void> Handshake::on_method(const amqp::Method& method) {

@@ -99,7 +99,7 @@ def neutral_value(name, value):
 
 def show_server_properties(table):
     return show_table([(name, ("S", "<identity>") if name in IDENTITY else value)
-                       for name, value in table])
+                       for name, value in table if name != "warren.cluster_id"])
 
 
 def show_method(name, values):

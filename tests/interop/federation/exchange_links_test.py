@@ -43,7 +43,8 @@ def test_a_link_declares_the_upstream_and_records_its_hop(remote: Site, down: Si
     assert (message.properties.user_id, message.properties.app_id) == (None, "shop")
     assert message.properties.headers == {"n": 1, "x-received-from": [{
         "uri": f"amqp://127.0.0.1:{remote.port}/{remote.vhost}", "exchange": "x",
-        "redelivered": False, "cluster-name": remote.cluster_name, "vhost": remote.vhost}]}
+        "redelivered": False, "cluster-name": remote.cluster_name, "vhost": remote.vhost,
+        "cluster-id": remote.cluster_id}]}
 
     down.delete_policy("federate")
     wait_until(lambda: not [name for kind in ("queues", "exchanges") for name in remote.names(kind)
@@ -113,7 +114,8 @@ def test_a_reconnect_replaces_many_bindings_without_a_gap(remote: Site, down: Si
         assert len(sent) < 20_000, down.links()
         remote.publish("x", keys[-1], sent[-1])
     assert bodies(down, "q", len(sent)) == sent
-    assert [name for name in remote.names("exchanges") if name.startswith(queue)] == [f"{queue} B"]
+    assert [name for name in remote.names("exchanges") if name.startswith(queue)] == [
+        f"{queue} B", f"{queue} C"]
 
 
 def test_messages_make_several_hops_between_vhosts_up_to_the_limit(

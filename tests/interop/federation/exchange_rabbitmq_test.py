@@ -19,13 +19,18 @@ def observe_link(up: Site, down: Site) -> str:
     exchange = up.api.get(up.path("exchanges", binding["destination"]))
     up.publish("source", "k", b"", user_id="guest")
     up.publish("source", "k", b"", headers={"x-received-from": [{"vhost": "far"}]})
+    messages = down.receive("q", 2)
+    for message in messages:  # only Warren records the id
+        assert message.properties.headers["x-received-from"][0].pop("cluster-id", None) in (
+            None, up.cluster_id)
     text = json.dumps({
         "binding": [binding["destination"], binding["arguments"]],
         "queue": [name, queue["durable"], queue["auto_delete"], queue["arguments"]],
         "exchange": [exchange[key]
                      for key in ("type", "durable", "auto_delete", "internal", "arguments")],
         "messages": [[message.exchange, message.properties.user_id, message.properties.headers]
-                     for message in down.receive("q", 2)]}, indent=1, sort_keys=True)
+                     for message in messages]}, indent=1, sort_keys=True)
+    text = text.replace(down.cluster_id, down.cluster_name)
     for site, role in ((up, "UP"), (down, "DOWN")):
         text = (text.replace(site.cluster_name, f"{role}-CLUSTER")
                 .replace(site.vhost, f"{role}-VHOST").replace(str(site.port), f"{role}-PORT"))

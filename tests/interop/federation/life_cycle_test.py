@@ -86,7 +86,7 @@ def test_an_upstreams_file_is_imported_without_its_internal_exchanges(up: Site, 
     federate(down, up)
     file = up.api.get(up.path("definitions"))
     file["exchanges"] = [one for one in file["exchanges"] if not one["internal"]]
-    assert import_into(remote, file).count("belongs to a federation link") == 2
+    assert import_into(remote, file).count("belongs to a federation link") == 3
 
 
 def test_a_restored_copy_takes_nothing_and_deletes_nothing(
@@ -116,9 +116,14 @@ def test_a_restored_cluster_takes_over_the_backlog(up: Site, down: Site,
         lost.ctl(1, "backup", str(tmp_path))
     up.publish("news", "key", b"waits")
 
-    partial = subprocess.run([CTL, "--node", f"127.0.0.1:{down.api.port}", "restore", tmp_path,
-                              "--vhost", down.vhost], capture_output=True, text=True, check=True)
-    assert "set_cluster_name" in partial.stderr and down.cluster_name != "paris"
+    subprocess.run([CTL, "--node", f"127.0.0.1:{down.api.port}", "restore", tmp_path,
+                    "--vhost", down.vhost], check=True)
+    resume(down)
+    assert down.receive("inbox", 1)[0].body == b"waits" and down.cluster_name != "paris"
+    down.api.do("PUT", down.path("warren/federation-upstreams", "far", "pause"), {})
+    wait_until(lambda: up.consumers(buffer) == 0, what="the pause")
+    up.channel.queue_purge(buffer)  # the pause may have come before the acknowledgement
+    up.publish("news", "key", b"waits")
 
     with Cluster(nodes=1) as new:
         new.ctl(1, "restore", str(tmp_path))

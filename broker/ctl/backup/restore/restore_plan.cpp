@@ -123,6 +123,12 @@ class Planner {
           *selection_.vhost));
     const std::string name = cluster_name_in(saved_);
     if (name.empty() || name == present_name_) return;
+    const auto lacks_link_names = [](const json::value& row) {
+      return is_upstream_row(row) && !row.get_object().contains(federation::inherited_links_member);
+    };
+    if (selection_.vhost &&
+        std::ranges::none_of(items_at(plan_.definitions, "parameters"), lacks_link_names))
+      return;
     if (selection_.vhost)
       return plan_.warnings.push_back(fmt::format(
           "federated exchanges will not get the messages that wait upstream for cluster '{}'. To "
@@ -131,8 +137,8 @@ class Planner {
           name));
     add("global_parameters", {{"name", "cluster_name"}, {"value", name}});
     plan_.warnings.push_back(fmt::format(
-        "the cluster's name '{}' is restored too, because federation links find their upstream "
-        "queues by it",
+        "the cluster's name '{}' is restored too, because other federated sites know the cluster "
+        "by it",
         name));
   }
 
@@ -300,6 +306,8 @@ class Planner {
       row["name"] = counts_nacks_parameter(*selection_.to_vhost);
     else if (selection_.to_vhost)
       row[kind == "vhosts" ? "name" : "vhost"] = *selection_.to_vhost;
+    if (selection_.to_vhost && selection_.to_vhost != selection_.vhost)
+      row.erase(federation::inherited_links_member);
     if (kind == "queues") adapt_queue(row);
     if (kind == "bindings") {
       sources_.insert(text_at(row, "source"));

@@ -17,6 +17,8 @@
 #include <tuple>
 #include <utility>
 
+#include "broker/federation/link_spec.h"
+#include "broker/federation/record_book.h"
 #include "broker/federation/upstream.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/listing.h"
@@ -93,16 +95,32 @@ json::object link_row(const FederationLink& link, const ConnectionNames& connect
   return row;
 }
 
+// The cluster name in the upstream queue of each exchange link, by the link's id.
+std::map<std::string, std::string> names_at_upstreams(const catalog::Snapshot& catalog) {
+  std::map<std::string, std::string> names;
+  const auto book = federation::RecordBook::of(catalog);
+  for (const auto& [name, record] : book.records())
+    names.emplace(federation::id_of_link(record.link_key), record.cluster_name);
+  return names;
+}
+
 awaitable<Response> links_response(Context& context, const Request& request,
                                    std::vector<FederationLink> links) {
   ConnectionNames connections;
   if (!links.empty()) connections = co_await link_connections(context, request);
+  std::map<std::string, std::string> known_as;
+  if (const auto catalog = context.catalog(); catalog && !links.empty())
+    known_as = co_await aside(context, [&] { return names_at_upstreams(*catalog); });
   std::ranges::sort(links, {}, [](const FederationLink& link) {
     return std::tie(link.vhost, link.name, link.upstream, link.id);
   });
   const auto held = std::make_shared<const std::vector<FederationLink>>(std::move(links));
-  auto row_at = [held, connections = std::move(connections)](std::size_t row) {
-    return link_row((*held)[row], connections);
+  auto row_at = [held, connections = std::move(connections), known_as = std::move(known_as)](std::size_t index) {
+    const FederationLink& link = (*held)[index];
+    json::object row = link_row(link, connections);
+    if (const auto name = known_as.find(link.id); name != known_as.end())
+      row["known_as"] = name->second;
+    return row;
   };
   co_return rows_response(request,
                           {held->size(), std::move(row_at), held->size() * link_row_bytes});

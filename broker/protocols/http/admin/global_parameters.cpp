@@ -14,6 +14,7 @@
 #include "broker/catalog/snapshot.h"
 #include "broker/config/settings.h"
 #include "broker/inspect/inspector.h"
+#include "broker/protocols/http/admin/link_inheritance.h"
 #include "broker/protocols/http/admin/parameters.h"
 #include "broker/protocols/http/context.h"
 #include "broker/protocols/http/definitions/definition_json.h"
@@ -33,6 +34,10 @@ awaitable<Response> name_cluster(Context& context, const Request& request, json:
   if (name.get_string().size() > max_cluster_name_bytes)
     co_return bad_request(
         fmt::format("a cluster's name must be at most {} bytes long", max_cluster_name_bytes));
+  if (catalog && rename_loses_backlog(*catalog))
+    co_return bad_request(
+        "below feature level 6, a new name would delete the upstream queues of this cluster's "
+        "federation links: upgrade all nodes, and run 'warrenctl enable_feature_flag all'");
   co_return co_await store_parameter(context, request,
                                      catalog::NameCluster{std::string(name.get_string())});
 }

@@ -14,10 +14,12 @@
 
 #include "broker/base/secrets.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/level_6.h"
 #include "broker/federation/upstream.h"
 #include "broker/json/fields.h"
 #include "broker/json/secrets.h"
 #include "broker/protocols/http/admin/limits.h"
+#include "broker/protocols/http/admin/link_inheritance.h"
 #include "broker/protocols/http/admin/policies.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
@@ -120,6 +122,27 @@ awaitable<Response> put_shovel(Context& context, Request request, json::value de
   co_return restored.status >= 300 ? restored : stored;
 }
 
+// No link may start before it has the name of the queue that it inherits.
+awaitable<Response> store_upstream(Context& context, Request request, json::value value) {
+  const auto put = [&](const json::value& stored) {
+    return store_parameter(context, request,
+                           catalog::PutParameter{request.at("vhost"), request.at("component"),
+                                                 request.at("name"), json::serialize(stored)});
+  };
+  const json::value body = json_util::parsed(request.body);
+  const json::array& links = json_util::items_at(body, federation::inherited_links_member);
+  const auto catalog = context.catalog();
+  if (links.empty() || !request.is_administrator() || !catalog || !catalog->allows(catalog::level_6))
+    co_return co_await put(value);
+  json::value paused = value;
+  paused.get_object()[federation::paused_key] = true;
+  const Response stored = co_await put(paused);
+  if (stored.status >= 300) co_return stored;
+  Response done = co_await inherit_links(context, request, paused, links);
+  if (done.status < 300 && paused != value) done = co_await put(value);
+  co_return done.status < 300 ? stored : done;
+}
+
 // The stored value records that an administrator gave a URI that uses the node's own credentials,
 // because earlier releases let any policymaker store one.
 awaitable<Response> put_upstream(Context& context, Request request, json::value given) {
@@ -136,10 +159,7 @@ awaitable<Response> put_upstream(Context& context, Request request, json::value 
   }
   if (is_privileged && federates) value.get_object()[federation::local_access_key] = true;
   const std::string name = request.at("name");
-  const Response stored =
-      co_await store_parameter(context, request,
-                               catalog::PutParameter{request.at("vhost"), request.at("component"),
-                                                     name, json::serialize(value)});
+  const Response stored = co_await store_upstream(context, request, value);
   if (!federates)
     co_return with_warning(
         stored, fmt::format("upstream '{}' is stored but has no effect: {}", name, needs_level));

@@ -28,6 +28,7 @@
 #include "broker/json/deduplication_mark.h"
 #include "broker/json/fields.h"
 #include "broker/json/legacy_names.h"
+#include "broker/protocols/http/admin/link_inheritance.h"
 #include "broker/protocols/http/admin/policies.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/context.h"
@@ -255,12 +256,17 @@ class Export {
 
   json::array parameters() const {
     json::array rows;
+    auto links = with_ids_ ? inheritable_links(catalog_) : InheritableLinks();
     for (json::value& row : parameters_json(catalog_)) {
       const std::string vhost = json_util::text_at(row.get_object(), "vhost");
       row.get_object().erase("vhost");
       // RabbitMQ refuses a file whose upstream has an unknown key.
-      if (json_util::text_at(row, "component") == federation::upstream_component)
+      if (json_util::text_at(row, "component") == federation::upstream_component) {
         row.at("value") = federation::portable(row.at("value"));
+        if (with_ids_)
+          row.get_object()[federation::inherited_links_member] =
+              std::move(links[{vhost, json_util::text_at(row, "name")}]);
+      }
       if (with_ids_ && json_util::text_at(row, "component") == shovel::component)
         add_stream_position(vhost, row.get_object());
       if (Row shown = in_vhost(vhost, std::move(row.get_object())))

@@ -23,6 +23,7 @@
 #include "broker/json/legacy_names.h"
 #include "broker/protocols/http/admin/global_parameters.h"
 #include "broker/protocols/http/admin/limits.h"
+#include "broker/protocols/http/admin/link_inheritance.h"
 #include "broker/protocols/http/admin/parameters.h"
 #include "broker/protocols/http/admin/permissions.h"
 #include "broker/protocols/http/admin/policies.h"
@@ -118,10 +119,10 @@ class Entry {
     if (is_name && text("value") == catalog_.cluster_name()) return;
     if (is_name && text("value").size() > max_cluster_name_bytes)
       out_.warning = fmt::format("ignored: it is longer than {} bytes", max_cluster_name_bytes);
-    else if (is_name && pauses_links(catalog_, requester_) && runs_exchange_links())
+    else if (is_name && (rename_loses_backlog(catalog_) || (pauses_links(catalog_, requester_) && runs_exchange_links())))
       out_.warning =
-          "ignored: under another name, this cluster's federation links would use other upstream "
-          "queues. To rename it anyway, run 'warrenctl set_cluster_name'";
+          "ignored: other federated sites know this cluster by its name. To rename it anyway, run "
+          "'warrenctl set_cluster_name'";
     else if (can_store_parameters())
       add(put_global_parameter);
   }

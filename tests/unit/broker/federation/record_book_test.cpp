@@ -19,7 +19,7 @@ class RecordBookTest : public testing::Test {
   LinkRecord connect(const LinkSpec& spec, const std::string& upstream_cluster) {
     LinkRecord record = book_.record_for(spec, cluster_);
     record.upstream_cluster = upstream_cluster;
-    record.queue = "federation: x -> " + cluster_;
+    record.queue = "federation: x -> " + record.cluster_name;
     book_.put(record.name(), record);
     return record;
   }
@@ -94,11 +94,25 @@ TEST_F(RecordBookTest, ALinkToAnotherVhostDoesNotDelayACleanup) {
   EXPECT_EQ(fate(), RecordFate::clean_up);
 }
 
-TEST_F(RecordBookTest, ARenamedClusterCleansUpOnceItHasItsNewQueue) {
+TEST_F(RecordBookTest, ARenamedClusterKeepsItsQueueAlsoThroughANewUri) {
   cluster_ = "renamed";
+  EXPECT_EQ(book_.record_for(spec_, cluster_), record_);
   EXPECT_EQ(fate(), RecordFate::keep);
-  connect(spec_, "east");
-  EXPECT_EQ(fate(), RecordFate::clean_up);
+  spec_.upstream.uris = {"amqp://two"};
+  EXPECT_EQ(connect(spec_, "east").cluster_name, "here");
+  EXPECT_EQ(fate(), RecordFate::forget);
+  EXPECT_EQ(book_.record_for(define("other", {"amqp://one/w"}), cluster_).cluster_name, "renamed");
+}
+
+TEST_F(RecordBookTest, ALinkHasOneNameAtEachAddress) {
+  EXPECT_TRUE(book_.names_replaced_by(record_).empty());
+  const LinkRecord inherited = LinkRecord::of(spec_, "there");
+  EXPECT_EQ(book_.names_replaced_by(inherited), std::vector{record_.name()});
+  EXPECT_FALSE(book_.inherits_queue(spec_));
+  book_.erase(record_.name());
+  book_.put(inherited.name(), inherited);
+  EXPECT_TRUE(book_.inherits_queue(spec_));
+  EXPECT_EQ(book_.record_for(spec_, cluster_), inherited);
 }
 
 TEST_F(RecordBookTest, ARecordKeepsNamesThatAreNotUtf8) {

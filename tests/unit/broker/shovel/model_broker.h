@@ -28,6 +28,7 @@ class ModelBroker {
     std::vector<std::uint16_t> prefetches;  // of each consumer so far
     std::string consumer_tag;               // empty without a consumer
     bool withholds_confirms = false;
+    std::uint32_t other_consumers = 0;  // the number that a declare reports
   };
 
   explicit ModelBroker(boost::asio::io_context& io)
@@ -59,6 +60,7 @@ class ModelBroker {
 
   // Consuming from a missing queue is a channel error, and from "fatal" a connection error.
   std::map<std::string, Queue> queues;
+  std::map<std::string, amqp::FieldTable> exchanges;  // their arguments
   std::uint16_t channel_max = 0;
   int violations = 0;  // frames on a channel that is not open
 
@@ -175,12 +177,16 @@ class ModelBroker {
       channel.prefetch = qos->prefetch_count;
       answer(amqp::BasicQosOk{});
     } else if (const auto* declare = std::get_if<amqp::QueueDeclare>(&method)) {
-      const auto ready = static_cast<std::uint32_t>(queues[declare->queue].ready.size());
-      answer(amqp::QueueDeclareOk{declare->queue, ready, 0});
+      const Queue& queue = queues[declare->queue];
+      answer(amqp::QueueDeclareOk{declare->queue, static_cast<std::uint32_t>(queue.ready.size()),
+                                  queue.other_consumers});
     } else if (const auto* deletion = std::get_if<amqp::QueueDelete>(&method)) {
       queues.erase(deletion->queue);
       answer(amqp::QueueDeleteOk{});
-    } else if (std::holds_alternative<amqp::ExchangeDelete>(method)) {
+    } else if (const auto* exchange = std::get_if<amqp::ExchangeDeclare>(&method)) {
+      declare_exchange(peer, number, *exchange);
+    } else if (const auto* removal = std::get_if<amqp::ExchangeDelete>(&method)) {
+      exchanges.erase(removal->exchange);
       answer(amqp::ExchangeDeleteOk{});
     } else if (const auto* consume = std::get_if<amqp::BasicConsume>(&method)) {
       subscribe(peer, number, *consume);
@@ -197,6 +203,17 @@ class ModelBroker {
       for (; at != held.end() && at->first <= ack->delivery_tag; at = held.erase(at))
         queues[channel.consumed].acknowledged.push_back(at->second);
     }
+  }
+
+  void declare_exchange(Peer& peer, ChannelNumber number, const amqp::ExchangeDeclare& declare) {
+    if (!declare.passive) exchanges.try_emplace(declare.exchange, declare.arguments);
+    const auto found = exchanges.find(declare.exchange);
+    if (found != exchanges.end() && (declare.passive || found->second == declare.arguments))
+      return peer.writer.method(number, amqp::ExchangeDeclareOk{});
+    peer.channels.at(number).is_closing = true;
+    peer.writer.method(number, found == exchanges.end()
+                                   ? amqp::ChannelClose{404, "NOT_FOUND"}
+                                   : amqp::ChannelClose{406, "inequivalent arg"});
   }
 
   void subscribe(Peer& peer, ChannelNumber number, const amqp::BasicConsume& consume) {

@@ -15,11 +15,12 @@
 namespace warren::federation {
 namespace {
 
-bool cleanup_deletes_queue(bool has_lease, bool is_wanted) {
+bool cleanup_deletes_queue(bool has_lease, bool is_wanted, bool is_claimed_by_another = false) {
   boost::asio::io_context io;
   shovel::ModelBroker upstream(io);
   const std::string queue = "federation: news -> paris";
   upstream.queues[queue].ready = {"waits"};
+  if (is_claimed_by_another) upstream.exchanges[queue + " C"] = {{"alternate-exchange", "other"}};
   const LinkContext context{
       .executor = io.get_executor(),
       .pool = std::make_shared<shovel::ConnectionPool>(io.get_executor(), nullptr),
@@ -39,7 +40,7 @@ bool cleanup_deletes_queue(bool has_lease, bool is_wanted) {
   while (!has_succeeded.has_value())
     io.run_one();
   context.pool->close();
-  EXPECT_EQ(has_succeeded, !upstream.queues.contains(queue));
+  EXPECT_EQ(has_succeeded, is_claimed_by_another || !upstream.queues.contains(queue));
   return !upstream.queues.contains(queue);
 }
 
@@ -47,6 +48,10 @@ TEST(LinkCleanup, DeletesOnlyWithTheLeaseAndWhileItIsWanted) {
   EXPECT_TRUE(cleanup_deletes_queue(true, true));
   EXPECT_FALSE(cleanup_deletes_queue(false, true));
   EXPECT_FALSE(cleanup_deletes_queue(true, false));
+}
+
+TEST(LinkCleanup, LeavesAQueueThatAnotherClusterHasClaimed) {
+  EXPECT_FALSE(cleanup_deletes_queue(true, true, true));
 }
 
 }  // namespace

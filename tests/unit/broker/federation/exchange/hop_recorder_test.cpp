@@ -76,6 +76,17 @@ TEST(HopRecorder, AMessageStopsAtTheHopLimitAndAtACycle) {
   EXPECT_FALSE(passes(odd, 99));
 }
 
+TEST(HopRecorder, AnIdTellsApartClustersOfTheSameName) {
+  const auto link = [](const char* from, const char* to) {
+    return HopRecorder(UpstreamNames::of({"site", "/", "x", from}, {"site", "/", "x", to}).value(),
+                       "amqp://", {.max_hops = 9});
+  };
+  shovel::Message message = delivery_with({});
+  link("a", "b").apply(message);
+  EXPECT_TRUE(link("b", "c").may_forward(message));
+  EXPECT_FALSE(link("b", "a").may_forward(message));
+}
+
 TEST(HopRecorder, AHeaderOfAnotherTypeIsKeptAsInvalid) {
   shovel::Message message = delivery_with({.headers = {{{"x-received-from", "mine"}}}});
   HopRecorder recorder = recorder_with({});

@@ -51,6 +51,16 @@ TEST(UpstreamBinding, ABindingDoesNotReturnToAVhostThatItCameFrom) {
   EXPECT_EQ(hops_after({earlier_link("east", "other", 5), "text"}, 9), 4);
 }
 
+TEST(UpstreamBinding, AnIdTellsApartClustersOfTheSameName) {
+  const auto link = [](const char* from, const char* to) {
+    return UpstreamNames::of({"site", "/", "x", from}, {"site", "/", "x", to}).value();
+  };
+  const UpstreamBinding at_b = binding_with(
+      binding_with({}).arguments_for(link("b", "c"), Letter::a, 9).value_or(amqp::FieldTable()));
+  EXPECT_TRUE(at_b.arguments_for(link("a", "b"), Letter::a, 9));
+  EXPECT_FALSE(at_b.arguments_for(link("c", "b"), Letter::a, 9));
+}
+
 TEST(UpstreamBinding, AMalformedBoundFromIsIgnored) {
   for (const amqp::FieldValue& value :
        std::vector<amqp::FieldValue>{"text", amqp::FieldArray{}, amqp::FieldArray{{1}},

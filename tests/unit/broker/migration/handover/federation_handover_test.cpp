@@ -32,6 +32,7 @@ class LinkHandover : public testing::Test {
       if (has_upstream)
         rows.push_back(json::object{{"type", "exchange"},
                                     {"upstream", "u"},
+                                    {"known_as", known_as},
                                     {"local_connection", is_connected ? "<1>" : ""},
                                     {"status", is_connected ? "running" : "error"}});
     } else if (call.starts_with("GET /connections")) {
@@ -135,7 +136,7 @@ class LinkHandover : public testing::Test {
   int lost_response = 0;  // the request with this number takes effect, but fails
   json::value other_links = json::array();
   const std::string undo = R"(rabbitmqctl set_vhost_limits -p 'v' '{"max-connections":50}')";
-  std::string output, omissions;
+  std::string known_as, output, omissions;
 };
 
 class KilledHandover : public LinkHandover, public testing::WithParamInterface<int> {};
@@ -219,6 +220,21 @@ TEST_F(LinkHandover, StartsNoLinkThatTheSourceIsNotRunning) {
 TEST_F(LinkHandover, StopsNoLinkWhosePolicyTheDestinationLacks) {
   stored.erase("/api/policies/v/p");
   expect_left_at_source("does not federate at the destination");
+}
+
+TEST_F(LinkHandover, NamesAnOlderDestinationAfterTheUpstreamQueues) {
+  known_as = "first";
+  ASSERT_TRUE(migrate());
+  EXPECT_EQ(text_at(stored["/api/cluster-name"], "name"), "first");
+}
+
+TEST_F(LinkHandover, PassesTheNamesOfUpstreamQueuesToADestinationThatKeepsThem) {
+  known_as = "first";
+  stored["/api/feature-flags"] = parsed(R"([{"name": "level_6"}])");
+  other_links = parsed(R"([{"vhost": "w", "type": "exchange"}])");
+  ASSERT_TRUE(migrate());
+  EXPECT_EQ(text_at(stored[upstream_there].at("warren_links").at(0), "known_as"), "first");
+  EXPECT_EQ(text_at(stored["/api/cluster-name"], "name"), "old");
 }
 
 TEST_F(LinkHandover, DoesNotRenameADestinationThatHasExchangeLinks) {

@@ -1,0 +1,45 @@
+"""The exchange links of a released cluster keep their backlog, also if a twin shares it."""
+
+import pytest
+import released
+from federation import Site
+from fleet import Fleet, wait_until
+from secret_test import released_server
+from warren_cluster import Cluster
+
+QUEUE = "federation: x -> warren"
+
+
+@pytest.mark.skipif(released.LEVEL < 5, reason="not applicable: the release has another level")
+def test_upgraded_twins_keep_the_backlog_and_then_each_get_all_messages(fleet: Fleet) -> None:
+    settings = ("cluster_name = warren", "prometheus.tcp.port = none")
+    twins = [node.start(*settings, server=released_server()).ready() for node in fleet.nodes[:2]]
+    first, second = sites = [Site(node.port, "/") for node in twins]
+    with Cluster(nodes=1) as cluster:
+        hub = Site(cluster.port(1), "/")
+        for site in sites:
+            site.bound_queue("q", "x")
+            site.set_upstream("hub", hub)
+            site.set_policy("federate", "^x$")
+            site.wait_for_links()
+            site.close()
+        assert hub.names("queues") == [QUEUE]
+        for node in twins:
+            node.kill()
+        wait_until(lambda: hub.consumers(QUEUE) == 0, what="the end of the links")
+        hub.publish("x", "k", b"waits")
+
+        twins[0].start(*settings).ready()
+        assert first.receive("q", 1)[0].body == b"waits"
+        assert "enable_feature_flag" in first.api.ask(
+            "PUT", "cluster-name", {"name": "paris"}).body["reason"]
+        twins[0].ctl("enable_feature_flag", "all")
+        twins[0].ctl("set_cluster_name", "paris")
+        first.wait_for_links()
+        twins[1].start(*settings).ready()
+        second.wait_for_links()
+        bodies = [b"%d" % number for number in range(20)]
+        hub.publish("x", "k", *bodies)
+        for site in sites:
+            assert [message.body for message in site.receive("q", 20)] == bodies
+        assert first.links()[0]["known_as"] == "warren"
