@@ -11,7 +11,8 @@ namespace warren::auth {
 
 // Clients get it before they log in, so it is a hash: the id itself is the key of SCRAM's decoys.
 inline std::string public_cluster_id(const catalog::Snapshot& catalog) {
-  const std::string hash = hash_password(std::to_string(catalog::original_cluster_id(catalog)), "site");
+  const std::string hash =
+      hash_password(std::to_string(catalog::original_cluster_id(catalog)), "site");
   return hash.substr(8, 16);  // after the salt
 }
 

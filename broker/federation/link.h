@@ -37,7 +37,7 @@ struct LinkContext {
   std::function<amqp_client::Account(const std::string& vhost)> link_account;
   // The account for a URI that has neither a host nor a password, but names a user.
   std::function<amqp_client::Account(const std::string& user)> user_account;
-  std::string certificate_directory;  // see shovel/certificate_files.h
+  std::string certificate_directory;     // see shovel/certificate_files.h
   std::string cluster_name, cluster_id;  // see auth/public_cluster_id.h
   // Never null.
   std::function<std::shared_ptr<const catalog::Snapshot>()> catalog;
@@ -76,9 +76,9 @@ std::unique_ptr<Link> make_exchange_link(LinkSpec spec, LinkContext context);
 std::unique_ptr<Link> make_queue_link(LinkSpec spec, LinkContext context);
 
 // One attempt to delete the upstream queue and exchanges of `context.record`. Missing ones count as
-// deleted, and so do those that another cluster has claimed. It fails if the queue has a consumer, or if `is_wanted` returns false just before a
-// deletion, because the link may have been defined again. Without its lease the node would not know
-// that, so it then deletes nothing either.
+// deleted, and so do those that another cluster has claimed. It fails if the queue has a consumer,
+// or if `is_wanted` returns false just before a deletion, because the link may have been defined
+// again. Without its lease the node would not know that, so it then deletes nothing either.
 boost::asio::awaitable<shovel::Outcome<>> clean_up_exchange_link(LinkContext context,
                                                                  std::function<bool()> is_wanted);
 

@@ -116,7 +116,7 @@ Result<void> import_content(const StartupImport::Node& node, const std::string& 
                             const std::shared_ptr<const boost::json::object>& content,
                             bool starts_links = false) {
   http::Request requester = http::internal_requester();
-  if (starts_links) requester.query[http::pause_links_option] = "false";
+  requester.query[http::pause_links_option] = starts_links ? "false" : http::pause_only_federation;
   const auto answer = wait_for<http::Response>(node, [&](const auto& promise) {
     runtime::spawn(node.reactor, "import", import_file(node.api, requester, content, promise));
   });

@@ -246,6 +246,12 @@ Outcome<Definition> read_definition(const json::value& given) {
   return definition;
 }
 
+bool reads_another_broker(const boost::json::value& definition) {
+  const auto read = read_definition(definition);
+  return read &&
+         std::ranges::any_of(read->source.uris, [](const Uri& uri) { return !uri.host.empty(); });
+}
+
 std::optional<std::string> fault_of(const json::value& definition) {
   const auto read = read_definition(definition);
   return read ? std::nullopt : std::optional(read.error());

@@ -46,6 +46,9 @@ struct Definition {
 
 Outcome<Definition> read_definition(const boost::json::value& definition);
 
+// True if the definition is valid, and one of its source's URIs has a host.
+bool reads_another_broker(const boost::json::value& definition);
+
 // Returns the validation error, if there is one.
 std::optional<std::string> fault_of(const boost::json::value& definition);
 

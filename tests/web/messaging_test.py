@@ -225,6 +225,18 @@ def test_an_amqp10_connection_shows_its_links(ui, node, channel):
         assert "maintenance" in peer.expect("close").error.description
 
 
+def test_resume_an_imported_shovel(ui, api, channel):
+    fill_queue(channel, "near", "a")
+    fill_queue(channel, "far", [])
+    value = {"src-uri": "amqp://", "src-queue": "near", "dest-uri": "amqp://", "dest-queue": "far"}
+    api.do("POST", "definitions", {"parameters": [
+        {"component": "shovel", "vhost": "/", "name": "held", "value": value | {"paused": True}}]})
+    ui.open("/dynamic-shovels/%2F/held")
+    ui.act("Resume")
+    assert wait_until(lambda: take_all(channel, "far")) == [b"a"]
+    api.do("DELETE", "parameters/shovel/%2F/held")
+
+
 def test_add_update_restart_and_delete_a_shovel(ui, api, channel):
     def consumers():
         return [one["consumer_tag"] for one in api.get("queues/%2F/near")["consumer_details"]]

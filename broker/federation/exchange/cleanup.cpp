@@ -67,8 +67,9 @@ boost::asio::awaitable<shovel::Outcome<>> clean_up_exchange_link(LinkContext con
     const shovel::Outcome<Route> route = choose_route({uri}, record.vhost, context);
     if (!route) co_return std::unexpected(route.error());
     const std::string vhost = route->upstream.vhost.value_or("");
-    const auto names = UpstreamNames::of({record.upstream_cluster, vhost, record.upstream_exchange},
-                                         {record.cluster_name, record.vhost, record.exchange, context.cluster_id});
+    const auto names =
+        UpstreamNames::of({record.upstream_cluster, vhost, record.upstream_exchange},
+                          {record.cluster_name, record.vhost, record.exchange, context.cluster_id});
     if (!names || (by_vhost.contains(vhost) && by_vhost[vhost])) continue;
     // Only the details of an error tell that the vhost is gone, so they are hidden afterwards.
     amqp_client::Uri address = route->upstream;

@@ -62,7 +62,8 @@ HopRecorder::HopRecorder(const UpstreamNames& names, const std::string& uri,
 bool HopRecorder::may_forward(const shovel::Message& message) const {
   const auto headers = amqp::scan_properties(message.properties).value().headers;
   return !headers ||
-         amqp::may_forward(*headers, max_hops_, {downstream_.cluster, downstream_.vhost, downstream_.id_or_name()});
+         amqp::may_forward(*headers, max_hops_,
+                           {downstream_.cluster, downstream_.vhost, downstream_.id_or_name()});
 }
 
 HopRecorder::Verdict HopRecorder::apply(shovel::Message& message) {

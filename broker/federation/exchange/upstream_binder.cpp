@@ -275,7 +275,8 @@ UpstreamBinder::Step UpstreamBinder::check() {
       amqp::QueueDeclare{.queue = queue, .passive = true});
   if (!counted) co_return cannot("inspect the queue", queue, counted.error());
   ready_messages_ = counted->message_count;
-  if (shovel::Outcome<> done = co_await check_consumers(counted->consumer_count); !done) co_return done;
+  if (shovel::Outcome<> done = co_await check_consumers(counted->consumer_count); !done)
+    co_return done;
   for (const std::string* exchange : {&names_.upstream().exchange, &own}) {
     const shovel::Outcome<bool> exists = co_await commands_.has_exchange(*exchange);
     if (!exists) co_return cannot("look for the exchange", *exchange, exists.error());

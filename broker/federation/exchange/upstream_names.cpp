@@ -15,7 +15,8 @@ namespace {
 
 constexpr const char* internal_purpose_argument = "x-internal-purpose";
 
-std::string upstream_queue_name(const ExchangeSite& upstream, const ExchangeSite& downstream, std::string_view known_as) {
+std::string upstream_queue_name(const ExchangeSite& upstream, const ExchangeSite& downstream,
+                                std::string_view known_as) {
   std::string name = fmt::format("federation: {} -> {}", upstream.exchange, known_as);
   if (downstream.vhost != upstream.vhost)
     return fmt::format("{}:{}:{}", name, downstream.vhost, downstream.exchange);
@@ -26,13 +27,15 @@ std::string upstream_queue_name(const ExchangeSite& upstream, const ExchangeSite
 
 }  // namespace
 
-UpstreamNames::UpstreamNames(ExchangeSite upstream, ExchangeSite downstream, std::string_view known_as)
+UpstreamNames::UpstreamNames(ExchangeSite upstream, ExchangeSite downstream,
+                             std::string_view known_as)
     : upstream_(std::move(upstream)),
       downstream_(std::move(downstream)),
       known_as_(known_as.empty() ? downstream_.cluster : known_as),
- queue_(upstream_queue_name(upstream_, downstream_, known_as_)) {}
+      queue_(upstream_queue_name(upstream_, downstream_, known_as_)) {}
 
-shovel::Outcome<UpstreamNames> UpstreamNames::of(ExchangeSite upstream, ExchangeSite downstream, std::string_view known_as) {
+shovel::Outcome<UpstreamNames> UpstreamNames::of(ExchangeSite upstream, ExchangeSite downstream,
+                                                 std::string_view known_as) {
   UpstreamNames names(std::move(upstream), std::move(downstream), known_as);
   const std::string longest = names.exchange(Letter::a);
   if (longest.size() <= amqp::short_string_limit) return names;

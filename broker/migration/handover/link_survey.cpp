@@ -51,9 +51,8 @@ Outcome<bool> inherits_queue_names(const HandoverSide& destination) {
   if (destination.inventory.is_rabbitmq()) return false;
   const Outcome<json::value> flags = get_if_present(destination.api, "feature-flags");
   if (!flags) return std::unexpected(flags.error());
-  return std::ranges::any_of(items_of(*flags), [](const json::value& flag) {
-    return text_at(flag, "name") == "level_6";
-  });
+  return std::ranges::any_of(
+      items_of(*flags), [](const json::value& flag) { return text_at(flag, "name") == "level_6"; });
 }
 
 json::object inherited_link(const json::value& link, const std::string& cluster_name) {
@@ -178,8 +177,8 @@ Outcome<LinkSurvey> LinkSurvey::of(const HandoverContext& context, const std::st
         "delete its backlog. Enable its plugin rabbitmq_federation_management, and run the command "
         "again");
   if (survey.upstreams.empty()) return survey;
-  const Outcome<std::string> why = vhost_obstacle(
-      context, vhost, is_imported ? policies : json::array(), survey);
+  const Outcome<std::string> why =
+      vhost_obstacle(context, vhost, is_imported ? policies : json::array(), survey);
   if (!why) return std::unexpected(why.error());
   if (!why->empty()) survey.leave_all(*why);
   return survey;

@@ -115,7 +115,8 @@ awaitable<Response> links_response(Context& context, const Request& request,
     return std::tie(link.vhost, link.name, link.upstream, link.id);
   });
   const auto held = std::make_shared<const std::vector<FederationLink>>(std::move(links));
-  auto row_at = [held, connections = std::move(connections), known_as = std::move(known_as)](std::size_t index) {
+  auto row_at = [held, connections = std::move(connections),
+                 known_as = std::move(known_as)](std::size_t index) {
     const FederationLink& link = (*held)[index];
     json::object row = link_row(link, connections);
     if (const auto name = known_as.find(link.id); name != known_as.end())

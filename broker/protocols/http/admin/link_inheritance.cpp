@@ -67,8 +67,7 @@ boost::asio::awaitable<Response> apply_together(Context& context, runtime::React
 
 }  // namespace
 
-InheritableLinks inheritable_links(
-    const catalog::Snapshot& catalog) {
+InheritableLinks inheritable_links(const catalog::Snapshot& catalog) {
   InheritableLinks links;
   const auto book = federation::RecordBook::of(catalog);
   for (const auto& [name, record] : book.records())

@@ -27,7 +27,8 @@ boost::asio::awaitable<Response> inherit_links(Context& context, Request request
                                                boost::json::value upstream,
                                                boost::json::array links);
 
-// True if a node of release 0.5.0, or a rollback to it, would delete upstream queues after a rename.
+// True if a node of release 0.5.0, or a rollback to it, would delete upstream queues after a
+// rename.
 bool rename_loses_backlog(const catalog::Snapshot& catalog);
 
 }  // namespace warren::http

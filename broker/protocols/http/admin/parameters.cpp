@@ -132,7 +132,8 @@ awaitable<Response> store_upstream(Context& context, Request request, json::valu
   const json::value body = json_util::parsed(request.body);
   const json::array& links = json_util::items_at(body, federation::inherited_links_member);
   const auto catalog = context.catalog();
-  if (links.empty() || !request.is_administrator() || !catalog || !catalog->allows(catalog::level_6))
+  if (links.empty() || !request.is_administrator() || !catalog ||
+      !catalog->allows(catalog::level_6))
     co_return co_await put(value);
   json::value paused = value;
   paused.get_object()[federation::paused_key] = true;

@@ -269,6 +269,10 @@ class Export {
       }
       if (with_ids_ && json_util::text_at(row, "component") == shovel::component)
         add_stream_position(vhost, row.get_object());
+      // RabbitMQ refuses this key too, and an import into Warren sets it again.
+      if (!with_ids_ && json_util::text_at(row, "component") == shovel::component &&
+          shovel::reads_another_broker(row.at("value")))
+        row.at("value").get_object().erase(shovel::paused_key);
       if (Row shown = in_vhost(vhost, std::move(row.get_object())))
         rows.push_back(*std::move(shown));
     }

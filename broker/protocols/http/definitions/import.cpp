@@ -160,7 +160,8 @@ class Import : public std::enable_shared_from_this<Import> {
     if (!report_.is_over())
       if (const Response ended = co_await links.end(); ended.status >= 300)
         report_.refuse("the pause of federation links", ended);
-    for (const std::string& warning : {nack_warning_, links.warning()}) {
+    for (const std::string& warning :
+         {nack_warning_, links.upstreams_warning(), links.shovels_warning()}) {
       if (warning.empty()) continue;
       runtime::log_warning("import: {}", warning);
       report_.warn_first(warning);

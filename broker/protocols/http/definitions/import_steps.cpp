@@ -38,6 +38,7 @@
 #include "broker/protocols/http/messaging/exchanges.h"
 #include "broker/protocols/http/messaging/queues.h"
 #include "broker/protocols/http/warning.h"
+#include "broker/shovel/definition.h"
 
 namespace warren::http {
 
@@ -119,7 +120,8 @@ class Entry {
     if (is_name && text("value") == catalog_.cluster_name()) return;
     if (is_name && text("value").size() > max_cluster_name_bytes)
       out_.warning = fmt::format("ignored: it is longer than {} bytes", max_cluster_name_bytes);
-    else if (is_name && (rename_loses_backlog(catalog_) || (pauses_links(catalog_, requester_) && runs_exchange_links())))
+    else if (is_name && (rename_loses_backlog(catalog_) ||
+                         (pauses_links(catalog_, requester_) && runs_exchange_links())))
       out_.warning =
           "ignored: other federated sites know this cluster by its name. To rename it anyway, run "
           "'warrenctl set_cluster_name'";
@@ -135,6 +137,9 @@ class Entry {
       if (policy != nullptr && !drop_unsupported_keys(*policy, true)) return;
     }
     if (component == federation::upstream_component && !prepare_upstream()) return;
+    if (component == shovel::component &&
+        !prepare_shovel(catalog_, requester_, out_.vhost, members_))
+      return;
     if (component == limits_component || component == operator_policy_component ||
         can_store_parameters())
       add(put_parameter, {{"component", component}});

@@ -12,6 +12,7 @@
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/policies.h"
 #include "broker/protocols/http/catalog_change.h"
+#include "broker/shovel/definition.h"
 
 namespace warren::http {
 
@@ -37,11 +38,40 @@ bool is_federating_entry(const boost::json::object& policy) {
          });
 }
 
+boost::json::value without_pause(boost::json::value shovel) {
+  if (shovel.is_object()) shovel.get_object().erase(shovel::paused_key);
+  return shovel;
+}
+
+std::string listed_names(const std::set<std::pair<std::string, std::string>>& all) {
+  constexpr std::size_t max_named = 5;
+  std::vector<std::string> names;
+  for (const auto& [vhost, name] : all)
+    if (names.size() < max_named) names.push_back(fmt::format("'{}' in vhost '{}'", name, vhost));
+  if (all.size() > max_named) names.push_back(fmt::format("{} more", all.size() - max_named));
+  return fmt::to_string(fmt::join(names, ", "));
+}
+
 }  // namespace
 
 bool pauses_links(const catalog::Snapshot& catalog, const Request& requester) {
   return catalog.allows(catalog::federation_level) &&
          requester.query_value(pause_links_option) != "false";
+}
+
+bool prepare_shovel(const catalog::Snapshot& catalog, const Request& requester,
+                    const std::string& vhost, boost::json::object& entry) {
+  boost::json::value* value = entry.if_contains("value");
+  const auto option = requester.query_value(pause_links_option);
+  if (value == nullptr || option == "false") return true;
+  const auto* stored =
+      catalog.parameters().find({vhost, shovel::component, json_util::text_at(entry, "name")});
+  if (stored != nullptr && !json_util::flag_at(*value, shovel::paused_key) &&
+      without_pause(json_util::parsed(stored->value)) == without_pause(*value))
+    return false;
+  if (option != pause_only_federation && shovel::reads_another_broker(*value))
+    value->get_object()[shovel::paused_key] = true;
+  return true;
 }
 
 LinkGuard::LinkGuard(Context& context, const Request& requester)
@@ -54,7 +84,7 @@ LinkGuard::LinkGuard(Context& context, const Request& requester)
 }
 
 bool LinkGuard::needs(std::string_view kind) const {
-  if (kind == "parameters") return pauses_links(*before_, requester_);
+  if (kind == "parameters") return requester_.query_value(pause_links_option) != "false";
   return !unpaused_.empty() && (kind == "policies" || kind == "exchanges" || kind == "queues");
 }
 
@@ -64,6 +94,9 @@ void LinkGuard::note(std::string_view kind, const boost::json::object& entry) {
   if (kind == "parameters" &&
       json_util::text_at(entry, "component") == federation::upstream_component)
     in_file_.emplace(vhost, json_util::text_at(entry, "name"));
+  if (kind == "parameters" && json_util::text_at(entry, "component") == shovel::component &&
+      !json_util::flag_at(json_util::member(entry, "value"), shovel::paused_key))
+    shovels_.emplace(vhost, json_util::text_at(entry, "name"));
   const auto upstreams = unpaused_.find(vhost);
   if (upstreams == unpaused_.end() || !may_add_links(kind, vhost, entry)) return;
   for (const std::string& name : upstreams->second)
@@ -150,8 +183,7 @@ boost::asio::awaitable<Response> LinkGuard::change(Name upstream, Step step,
   }
 }
 
-std::string LinkGuard::warning() const {
-  constexpr std::size_t max_named = 5;
+std::string LinkGuard::upstreams_warning() const {
   std::set<Name> paused = in_file_;
   paused.insert(guarded_.begin(), guarded_.end());
   const auto catalog = context_.catalog();
@@ -161,14 +193,26 @@ std::string LinkGuard::warning() const {
     return stored == nullptr || !federation::has_paused_links(json_util::parsed(stored->value));
   });
   if (paused.empty()) return "";
-  std::vector<std::string> names;
-  for (const auto& [vhost, name] : paused)
-    if (names.size() < max_named) names.push_back(fmt::format("'{}' in vhost '{}'", name, vhost));
-  if (paused.size() > max_named) names.push_back(fmt::format("{} more", paused.size() - max_named));
   return fmt::format(
       "imported federation links are paused, so that they take no messages from their upstreams: "
       "{}. Start them with 'warrenctl resume_federation_upstream -p VHOST NAME'",
-      fmt::join(names, ", "));
+      listed_names(paused));
+}
+
+std::string LinkGuard::shovels_warning() const {
+  std::set<Name> paused = shovels_;
+  const auto catalog = context_.catalog();
+  std::erase_if(paused, [&](const Name& one) {
+    const auto* stored = catalog->parameters().find({one.first, shovel::component, one.second});
+    return stored == nullptr ||
+           !json_util::flag_at(json_util::parsed(stored->value), shovel::paused_key);
+  });
+  if (paused.empty()) return "";
+  return fmt::format(
+      "imported shovels are paused, so that they take no messages from their sources: {}. Unless "
+      "this is a rehearsal, start each with 'warrenctl resume_shovel -p VHOST NAME', or on its "
+      "page in the web UI",
+      listed_names(paused));
 }
 
 }  // namespace warren::http

@@ -17,10 +17,17 @@
 
 namespace warren::http {
 
-// With the value "false", this query parameter lets an import start links.
+// With the value "false", this query parameter lets an import start links and shovels.
 inline constexpr const char* pause_links_option = "pause_links";
+// With this value, it starts only shovels.
+inline constexpr const char* pause_only_federation = "federation";
 
 bool pauses_links(const catalog::Snapshot& catalog, const Request& requester);
+
+// Pauses a new or changed shovel that reads another broker. Returns false for one that is stored
+// already, which stays as it is.
+bool prepare_shovel(const catalog::Snapshot& catalog, const Request& requester,
+                    const std::string& vhost, boost::json::object& entry);
 
 class LinkGuard {
  public:
@@ -36,11 +43,12 @@ class LinkGuard {
   boost::asio::awaitable<Response> begin();
   boost::asio::awaitable<Response> end();
 
-  // Says how to resume the paused upstreams that the file concerns. Empty if there are none.
-  std::string warning() const;
+  // Each says how to resume what the file concerns and is paused. Empty if there is nothing.
+  std::string upstreams_warning() const;
+  std::string shovels_warning() const;
 
  private:
-  using Name = std::pair<std::string, std::string>;  // of a vhost and an upstream
+  using Name = std::pair<std::string, std::string>;  // of a vhost and a parameter
   using Step = void (federation::Pause::*)(const federation::Pause::Ids&);
 
   bool may_add_links(std::string_view kind, const std::string& vhost,
@@ -54,6 +62,7 @@ class LinkGuard {
   std::map<std::string, std::set<std::string>> unpaused_;  // upstreams, by vhost
   std::set<Name> affected_;                                // those that may get new links
   std::set<Name> guarded_, in_file_;
+  std::set<Name> shovels_;  // those that the file does not pause itself
 };
 
 }  // namespace warren::http

@@ -15,7 +15,12 @@ import { scoped, VhostFilter } from "../lists/VhostFilter";
 import { isAdministrator, isMonitor, mayMakePolicy } from "../session/access";
 import { withoutPasswords } from "../text/secrets";
 import { Name } from "../text/untrusted";
-import { AddShovelDialog, type ShovelDefinition, UpdateShovelDialog } from "./ShovelDialog";
+import {
+  AddShovelDialog,
+  type ShovelDefinition,
+  shovelPath,
+  UpdateShovelDialog,
+} from "./ShovelDialog";
 
 interface ShovelStatus
   extends InVhost,
@@ -140,10 +145,27 @@ function StatusCard({ vhost, name }: InVhost) {
   );
 }
 
+function ResumeButton({ shovel }: { shovel: ShovelDefinition }) {
+  const { paused, ...value } = shovel.value;
+  if (paused !== true) return null;
+  return (
+    <ConfirmButton
+      label="Resume"
+      title="Resume shovel"
+      action={() => api.put(shovelPath(shovel), { value })}
+      success="Shovel resumed."
+    >
+      <Name>{shovel.name}</Name> starts to take messages away from its source. Leave it paused if
+      this cluster is a rehearsal.
+    </ConfirmButton>
+  );
+}
+
 export function ShovelPage(id: InVhost) {
   const path = encoded`shovels/vhost/${id.vhost}/${id.name}`;
   const actions = (shovel: ShovelDefinition) => (
     <>
+      {isAdministrator() && <ResumeButton shovel={shovel} />}
       {isAdministrator() && (
         <DialogButton label="Update shovel">
           <UpdateShovelDialog shovel={shovel} />
