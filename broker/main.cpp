@@ -20,7 +20,6 @@
 #include "broker/config/rabbitmq/rules.h"
 #include "broker/config/table.h"
 #include "broker/config/values.h"
-#include "broker/node/cluster_defaults.h"
 #include "broker/node/data_directory.h"
 #include "broker/node/image/image_start.h"
 #include "broker/node/logging/log_setup.h"
@@ -105,11 +104,10 @@ warren::Result<void> start(warren::Node& node, const warren::config::Settings& s
   return started;
 }
 
-warren::Result<warren::NextAction> run_node(warren::ClusterDefaults& defaults,
+warren::Result<warren::NextAction> run_node(const warren::config::Settings& settings,
                                             const std::future<void>& signalled) {
   using warren::NextAction;
-  const warren::config::Settings settings = defaults.settings();
-  warren::Node node(defaults);
+  warren::Node node(settings);
   if (auto started = start(node, settings);
       !started && !stopping && node.look() == NextAction::serves) {
     report_failed_start(started.error().text);
@@ -195,11 +193,10 @@ int run(const warren::config::CommandLine& line) {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   const std::future<void> signalled = watch_signals(signals);
 
-  warren::ClusterDefaults defaults(settings, line.report);
   warren::Result<warren::NextAction> fate = warren::NextAction::begins_anew;
   while (fate == warren::NextAction::begins_anew) {
     if (stays_removed(settings)) return stop_as_removed();
-    fate = run_node(defaults, signalled);
+    fate = run_node(settings, signalled);
   }
   if (!fate) return EXIT_FAILURE;
   warren::runtime::log_info("stopped");

@@ -45,11 +45,7 @@ struct Report {
   // started with them still does. One for syslog turns it off, because it may be meant to use TLS.
   std::vector<std::string> tolerated_problems{}, syslog_problems{};
   std::vector<UnknownKey> unknown_keys{};  // each also has a notice
-  // The image's default keeps guest on loopback, and no setting overrides it.
-  bool image_restricts_guest = false;
   bool bitnami_allows_remote_login = false;
-  // The first user, if it is kept on loopback only because it has Bitnami's default password.
-  std::string restricted_bitnami_user{};
 };
 
 // Returns the list to which an invalid value of this key is added.

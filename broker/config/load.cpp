@@ -10,7 +10,6 @@
 #include "broker/config/auth/oauth_clients.h"
 #include "broker/config/discovery.h"
 #include "broker/config/image/bitnami.h"
-#include "broker/config/image/guest_default.h"
 #include "broker/config/plugins/plugin_listeners.h"
 #include "broker/config/rabbitmq/tls_keys.h"
 #include "broker/config/resolve.h"
@@ -203,9 +202,6 @@ Reading read_settings(const Sources& sources) {
   fill_in_log(settings);
   fill_in_workarounds(settings, entries);
   settings.locator_given = std::ranges::count(entries, "queue_leader_locator", &Entry::key) != 0;
-  report.image_restricts_guest = std::ranges::any_of(entries, [](const Entry& entry) {
-    return entry.key == local_guest_key && entry.value == "true" && !entry.yields_to.empty();
-  });
   restrict_bitnami_login(settings, entries, report);
   report_tolerated_values(settings, report);
   if (report.problems.empty()) check_together(settings, report);

@@ -24,6 +24,7 @@ constexpr char secret_file[] = "needs-secret";
 constexpr char tls_file[] = "needs-tls";
 constexpr char loopback_file[] = "loopback-only";
 constexpr char all_plugins_file[] = "plugins-complete";
+// Only release 0.5.0 reads it. After a rollback, it opens guest in a store without this file.
 constexpr char current_defaults_file[] = "current-defaults";
 constexpr char alarm_file[] = "data-loss-alarm";
 constexpr char ended_sessions_file[] = "ended-sessions";
@@ -69,15 +70,10 @@ Result<void> DataDirectory::prepare_store() const {
   if (!fs::exists(found) || (found.permissions() & fs::perms::others_all) == fs::perms::none)
     ::umask(::umask(S_IRWXG | S_IRWXO) | S_IRWXO);
   fs::create_directories(store, error);
-  if (!error) return {};
+  if (!error) return fs::exists(found) ? Result<void>() : set_mark(current_defaults_file, true);
   return fail(ReplyCode::internal_error,
               fmt::format("cannot create the data directory {}: {} (set data_dir)", path_.string(),
                           error.message()));
-}
-
-bool DataDirectory::has_store() const {
-  std::error_code error;
-  return fs::exists(path_ / "store", error);
 }
 
 Result<std::string> DataDirectory::plan_join(DiskId disk, OldStore old,
@@ -192,15 +188,6 @@ bool DataDirectory::has_all_plugins() const {
 
 Result<void> DataDirectory::set_has_all_plugins() const {
   return set_mark(all_plugins_file, true);
-}
-
-bool DataDirectory::has_current_defaults() const {
-  std::error_code error;
-  return fs::exists(path_ / current_defaults_file, error);
-}
-
-Result<void> DataDirectory::set_current_defaults(bool current) const {
-  return set_mark(current_defaults_file, current);
 }
 
 bool DataDirectory::was_removed() const {

@@ -21,7 +21,6 @@ class DataDirectory {
   // it changes the process's umask, so that only the owner and the group can read what the node
   // writes.
   Result<void> prepare_store() const;
-  bool has_store() const;
 
   enum class OldStore : bool { forgotten, kept };
   // Makes the next start set this disk's store aside and join through `seeds`. Returns where the
@@ -55,9 +54,6 @@ class DataDirectory {
   // Whether has_plugin() is complete. Otherwise the node's previous disk may have had more.
   bool has_all_plugins() const;
   Result<void> set_has_all_plugins() const;
-  // What catalog::has_current_defaults() returned at the last start.
-  bool has_current_defaults() const;
-  Result<void> set_current_defaults(bool current) const;
 
   // The web sessions that have ended, but are still in the catalog. The setter may be called on one
   // other thread.

@@ -19,7 +19,6 @@
 #include "broker/node/alarms/node_notices.h"
 #include "broker/node/alarms/resource_watch.h"
 #include "broker/node/alarms/security_check.h"
-#include "broker/node/cluster_defaults.h"
 #include "broker/node/cluster_port.h"
 #include "broker/node/events/system_exchanges.h"
 #include "broker/node/graceful_shutdown.h"
@@ -141,14 +140,10 @@ auto security_check_of(const config::Settings& settings, const cluster::NodeStat
   };
 }
 
-auto notices_of(const config::Settings& settings, LegacyDefaults legacy,
-                const cluster::NodeStatus& status, Health& health) {
-  return [&settings, legacy = std::move(legacy), &status, &health] {
-    auto notices = find_notices(settings, health.revocation_lists());
-    if (const auto catalog = status.catalog())
-      for (auto& notice : find_legacy_notices(settings, legacy, *catalog, health.plugins()))
-        notices.push_back(std::move(notice));
-    return with_cleaner_notice(std::move(notices), settings, health.cleaner()->read());
+auto notices_of(const config::Settings& settings, Health& health) {
+  return [&settings, &health] {
+    return with_cleaner_notice(find_notices(settings, health.revocation_lists()), settings,
+                               health.cleaner()->read());
   };
 }
 
@@ -175,9 +170,8 @@ auto auth_outages_of(const config::Settings& settings, const auth_backends::Logi
 
 }  // namespace
 
-Node::Node(ClusterDefaults& defaults, Extensions extensions)
-    : defaults_(defaults),
-      settings_(with_disk_limit(with_memory_limit(defaults.settings()))),
+Node::Node(config::Settings settings, Extensions extensions)
+    : settings_(with_disk_limit(with_memory_limit(std::move(settings)))),
       data_directory_(settings_.data_dir),
       extensions_(std::move(extensions)),
       local_backend_(std::make_shared<auth::LocalBackend>(catalog_of(status_))),
@@ -191,7 +185,6 @@ Node::~Node() {
 }
 
 NextAction Node::look() {
-  if (has_outdated_settings_) return NextAction::begins_anew;
   certificates_.check(std::chrono::system_clock::to_time_t(std::chrono::system_clock::now()));
   if (tls_contexts_.trust_store) tls_contexts_.trust_store->check();
   if (login_chains_) login_chains_->browser_origins->check();
@@ -325,16 +318,7 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
   query_server_->start(*peers_, backend_->backend().lanes());
   metrics_->on_loaded(backend_->backend().lanes());
   lifecycle_->on_loaded(*belonging, backend_->backend().lanes());
-  if (auto started = backend_->start(keep_trying); !started) return started;
-  return adopt_defaults();
-}
-
-Result<void> Node::adopt_defaults() {
-  has_outdated_settings_ = defaults_.adopt(*status_.catalog());
-  if (!has_outdated_settings_) return {};
-  constexpr char reason[] = "starting again with the default settings of this node's cluster";
-  runtime::log_info("{}", reason);
-  return fail(ReplyCode::connection_forced, reason);
+  return backend_->start(keep_trying);
 }
 
 void Node::start_service() {
@@ -392,9 +376,6 @@ Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
     if (!listener) return listener;
     listeners_.add(*std::move(listener));
   }
-  for (const inspect::NodeNotice& notice :
-       find_legacy_notices(settings_, defaults_.legacy(), *status_.catalog(), plugins_->enabled()))
-    runtime::log_warning("{}. {}", notice.problem, notice.remedy);
   // A node that no client can connect to does not become ready.
   if (amqp_options.endpoints.empty() && extensions_.protocols.empty() &&
       plugins_->enabled().empty())
@@ -438,8 +419,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
                             security_check_of(settings_, status_, certificates_, *peers_, health_),
                             disk_waits_of(settings_, *committer_, *read_pool_),
                             auth_outages_of(settings_, *login_chains_),
-                            notices_of(settings_, defaults_.legacy(), status_, health_),
-                            inspect::age_limits_of(settings_),
+                            notices_of(settings_, health_), inspect::age_limits_of(settings_),
                             [this] { inspector_->recorder().reset(); }, &inspector_->link_board()});
   bootstrap_ =
       std::make_unique<cluster::Bootstrap>(member, *database_, *identity_, *peers_, status_);

@@ -48,7 +48,6 @@ class ReadPool;
 class SpaceReclaimer;
 class StoreHistory;
 }  // namespace storage
-class ClusterDefaults;
 class DiskBackend;
 class DiskStallWatch;
 class Lifecycle;
@@ -65,8 +64,7 @@ class SystemExchanges;
 
 class Node {
  public:
-  // `defaults` provides the settings, and outlives this.
-  explicit Node(ClusterDefaults& defaults, Extensions extensions = {});
+  explicit Node(config::Settings settings, Extensions extensions = {});
   ~Node();
 
   // Returns once clients are served, or with what is wrong. `stopping` may end it early.
@@ -87,7 +85,6 @@ class Node {
   Result<void> open_management();
   Result<void> join_cluster(const cluster::MemberConfig& member, cluster::LaneConfig lanes,
                             const std::atomic<bool>& stopping);
-  Result<void> adopt_defaults();
   void start_service();
   // Returns the AMQP 0-9-1 listener, which may have no endpoints.
   Result<std::shared_ptr<net::Listener>> open_front_end();
@@ -95,10 +92,9 @@ class Node {
   Result<void> set_plugin(const config::Plugin& plugin, bool enabled);
   void end_clients(std::chrono::steady_clock::time_point deadline);
 
-  ClusterDefaults& defaults_;
   config::Settings settings_;  // changed only by open_storage and open_cluster_port
   const DataDirectory data_directory_;
-  bool stopped_serving_ = false, has_outdated_settings_ = false;
+  bool stopped_serving_ = false;
   std::unique_ptr<StoreDisk> store_disk_;
   std::unique_ptr<storage::Database> database_;
   std::unique_ptr<storage::Committer> committer_;

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "broker/catalog/bootstrap_level.h"
+#include "broker/catalog/commands/metadata_commands.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/level_table.h"
 #include "broker/catalog/placement.h"
@@ -63,10 +63,10 @@ std::vector<catalog::Command> bootstrap_steps(const MemberConfig& config,
       !config.found.password_hash.empty())
     steps.emplace_back(catalog::PutUser{user.name, config.found.password_hash, first_user_algorithm,
                                         user.tags, config.first_scram_keys});
-  if (belonging.level >= catalog::current_defaults_level)
-    steps.emplace_back(catalog::PutParameter{"", catalog::internal_component,
-                                             catalog::bootstrap_level_parameter,
-                                             fmt::to_string(belonging.level.value)});
+  // Only release 0.5.0 reads it. Its nodes open guest in a cluster without this parameter.
+  if (belonging.level == Level(5))
+    steps.emplace_back(
+        catalog::PutParameter{"", catalog::internal_component, "bootstrap-level", "5"});
   return steps;
 }
 

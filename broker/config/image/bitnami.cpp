@@ -253,7 +253,7 @@ BitnamiSettings read_bitnami_settings(RabbitmqVariables& variables, const Volume
   return BitnamiReader(variables, volumes, report).read(started_by_script);
 }
 
-void restrict_bitnami_login(Settings& settings, const Entries& entries, Report& report) {
+void restrict_bitnami_login(Settings& settings, const Entries& entries, const Report& report) {
   const std::string& user = settings.default_user;
   bool has_default_password = false;
   for (const Entry& entry : entries) {
@@ -267,7 +267,6 @@ void restrict_bitnami_login(Settings& settings, const Entries& entries, Report& 
       std::ranges::count(settings.loopback_users, user) != 0)
     return;
   settings.loopback_users.push_back(user);
-  report.restricted_bitnami_user = user;
 }
 
 }  // namespace warren::config

@@ -26,6 +26,6 @@ BitnamiSettings read_bitnami_settings(RabbitmqVariables& variables, const Volume
 
 // Keeps the first user on loopback if it has Bitnami's well-known password by default, unless a
 // setting says where that user may log in. `entries` are those that `settings` was made from.
-void restrict_bitnami_login(Settings& settings, const Entries& entries, Report& report);
+void restrict_bitnami_login(Settings& settings, const Entries& entries, const Report& report);
 
 }  // namespace warren::config

@@ -162,11 +162,8 @@ constexpr ListenerRow advertised_listener_rows[] = {
 };
 
 const char* effect_of_listing(const Plugin& plugin) {
-  if (find_rule(plugin_rules(), plugin.name)->treatment != Treatment::applied)
-    return "does not set this";
-  return plugin.needs_own_switch
-             ? "also sets this, unless release 0.4.0 or older created the cluster"
-             : "also sets this";
+  const bool is_applied = find_rule(plugin_rules(), plugin.name)->treatment == Treatment::applied;
+  return is_applied ? "also sets this" : "does not set this";
 }
 
 void add_listener_rows(Rows& rows, const Plugin& plugin, std::span<const ListenerRow> more) {

@@ -41,9 +41,6 @@ struct Plugin {
   bool advertises_address = false;
   // A client is told the addresses of the listener through which it came: advertised_listeners.*.
   bool advertises_each_listener = false;
-  // In a cluster that 0.4.0 or older created, its name in enabled_plugins does not enable it. Those
-  // releases ignored that name, and an upgrade must not open a port.
-  bool needs_own_switch = false;
   // A subscription may have a queue whose name begins with the key prefix and "-subscription-".
   bool has_subscription_queues = true;
   // RabbitMQ's plugin for its part of the HTTP API, if it has one. Enabling that enables this.

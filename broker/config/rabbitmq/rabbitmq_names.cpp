@@ -92,8 +92,7 @@ constexpr Rule plugins[] = {
     applied("rabbitmq_prometheus", "the metrics listener accepts connections on all addresses"),
     applied("rabbitmq_event_exchange", "it sets event_exchange.enabled"),
     applied("rabbitmq_{mqtt,stomp}", "it sets mqtt.enabled or stomp.enabled"),
-    applied("rabbitmq_stream{,_management}",
-            "it sets stream.enabled, unless release 0.4.0 or older created the cluster"),
+    applied("rabbitmq_stream{,_management}", "it sets stream.enabled"),
     applied("rabbitmq_web_{mqtt,stomp}",
             "it sets web_mqtt.enabled or web_stomp.enabled, and enables the protocol over TCP too"),
     applied("rabbitmq_{management_agent,web_dispatch,shovel,shovel_management,peer_discovery_k8s,"

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <set>
 #include <string>
 
@@ -23,31 +22,6 @@ std::vector<inspect::NodeNotice> find_notices(const config::Settings& settings,
       notices.push_back({settings.node_name, "expiring_crl", list.state,
                          "Replace the file with a current list from that CA. The node reloads it "
                          "without a restart"});
-  return notices;
-}
-
-std::vector<inspect::NodeNotice> find_legacy_notices(
-    const config::Settings& settings, const LegacyDefaults& legacy,
-    const catalog::Snapshot& catalog, const std::vector<const config::Plugin*>& enabled_plugins) {
-  std::vector<inspect::NodeNotice> notices;
-  const auto add = [&](const std::string& effect, const std::string& key) {
-    notices.push_back(
-        {settings.node_name, "legacy_default",
-         effect + ", because the cluster was created by release 0.4.0 or older",
-         fmt::format("Set {} to true, as in a new cluster, or to false, and restart the node",
-                     key)});
-  };
-  if (legacy.opens_guest && catalog.user("guest") != nullptr)
-    add("guest can log in from any host, unlike in RabbitMQ's image with these files",
-        "loopback_users.guest");
-  if (const std::string& user = legacy.open_bitnami_user; catalog.user(user) != nullptr)
-    add(fmt::format(
-            "'{}' was created with Bitnami's well-known password and can log in from any host",
-            user),
-        "loopback_users." + user);
-  for (const config::Plugin* plugin : legacy.ignored_plugins)
-    if (std::ranges::count(enabled_plugins, plugin) == 0)
-      add(fmt::format("{} in enabled_plugins is ignored", plugin->name), plugin->key("enabled"));
   return notices;
 }
 

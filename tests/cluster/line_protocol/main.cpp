@@ -13,7 +13,6 @@
 
 #include "broker/base/check.h"
 #include "broker/config/load.h"
-#include "broker/node/cluster_defaults.h"
 #include "broker/node/node.h"
 #include "broker/runtime/crash_report.h"
 #include "broker/runtime/inherited.h"
@@ -59,9 +58,8 @@ int main(int argc, char** argv, char** environment) try {
   const auto port = static_cast<std::uint16_t>(parsed->settings.management.port + 30);
   const ClientProtocol protocol{{.endpoints = {{"127.0.0.1", port}}, .log_name = "line"},
                                 line::connection_factory};
-  ClusterDefaults defaults(parsed->settings, parsed->report);
   FailOnMarkedDeadLetter observer;
-  Node node(defaults,
+  Node node(parsed->settings,
             {{protocol}, {std::make_shared<line::SlowBackend>()}, fail_on_marked_entry, &observer});
   const std::atomic<bool> stopping{false};
   if (const Result<void> started = node.start(stopping); !started) {

@@ -61,7 +61,6 @@ inline constexpr Plugin kafka_plugin{
     .default_port = 9092,
     .advertises_address = true,
     .advertises_each_listener = true,
-    .needs_own_switch = true,
     .has_subscription_queues = false,
     .rows = kafka_rows,
     .own_keys = kafka_own_keys,

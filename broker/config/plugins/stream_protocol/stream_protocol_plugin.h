@@ -32,7 +32,6 @@ inline constexpr Plugin stream_protocol_plugin{
     .tls_listener = {"stream/ssl", "stream over TLS", "stream/tls stream+tls stream+ssl"},
     .default_port = 5552,
     .advertises_address = true,
-    .needs_own_switch = true,
     .has_subscription_queues = false,
     .management_name = "rabbitmq_stream_management",
     .rows = stream_protocol_rows,

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "broker/catalog/bootstrap_level.h"
 #include "broker/catalog/catalog.h"
+#include "broker/catalog/commands/metadata_commands.h"
 
 namespace warren::cluster {
 namespace {
@@ -17,7 +17,7 @@ struct BootstrappedCatalog {
     config.found.password_hash = "hash";
     belonging.cluster_id = 7;
     belonging.founders = {{NodeId(1), "one", DiskId(1), "one:1"}};
-    belonging.level = catalog::current_defaults_level;
+    belonging.level = Level(5);
   }
   void apply(const catalog::Command& command) {
     EXPECT_FALSE(state.apply(CatalogIndex(++index), command, Stamp()).outcome.error);
@@ -43,8 +43,11 @@ TEST(BootstrapSteps, TheNextLeaderCompletesThemAfterAnyStep) {
     BootstrappedCatalog cluster;
     cluster.lead(count);
     cluster.lead();
-    EXPECT_TRUE(catalog::has_current_defaults(*cluster.state.snapshot())) << count;
-    EXPECT_EQ(cluster.state.snapshot()->level(), catalog::current_defaults_level) << count;
+    const auto state = cluster.state.snapshot();
+    // Without it, a node of release 0.5.0 opens guest.
+    EXPECT_TRUE(state->parameters().find({"", catalog::internal_component, "bootstrap-level"}))
+        << count;
+    EXPECT_EQ(state->level(), Level(5)) << count;
   }
 }
 

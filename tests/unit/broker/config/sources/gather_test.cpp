@@ -471,7 +471,6 @@ class ImageFiles : public RabbitmqFiles {
 
 TEST_F(ImageFiles, GuestIsOpenOnlyWhileBothDefaultsAreRead) {
   EXPECT_FALSE(opens_guest());
-  EXPECT_TRUE(read_image().report.image_restricts_guest);
   write("conf.d/10-defaults.conf", "heartbeat = 5");
   EXPECT_FALSE(opens_guest());
   write("conf.d/10-defaults.conf", marked_line);
@@ -490,7 +489,6 @@ TEST_F(ImageFiles, AnExplicitSettingForGuestWins) {
   for (const char* line : {"loopback_users = guest", "loopback_users.guest = true"}) {
     write("rabbitmq.conf", line);
     EXPECT_FALSE(opens_guest()) << line;
-    EXPECT_FALSE(read_image().report.image_restricts_guest) << line;
   }
 }
 
