@@ -1,10 +1,31 @@
 #include "broker/migration/phases/source_definitions.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "broker/auth/well_known_logins.h"
 #include "broker/migration/definition_filter.h"
 
 namespace warren::migration {
+
+namespace {
+
+// A migration in the other direction may have left guest without its password. A rollback must not
+// lock it out of the broker that it came from.
+void omit_withheld_logins(json::array& users, const json::value& destination) {
+  const auto is_withheld = [&](const json::value& user) {
+    const std::string name = text_at(user, "name");
+    return text_at(user, "password_hash").empty() &&
+           std::ranges::any_of(items_of(member(destination, "users")), [&](const json::value& one) {
+             return text_at(one, "name") == name &&
+                    auth::is_well_known_login(name, text_at(one, "password_hash"),
+                                              text_at(one, "hashing_algorithm"));
+           });
+  };
+  users.erase(std::remove_if(users.begin(), users.end(), is_withheld), users.end());
+}
+
+}  // namespace
 
 SourceDefinitions::SourceDefinitions(Components& parts)
     : parts_(parts),
@@ -12,6 +33,7 @@ SourceDefinitions::SourceDefinitions(Components& parts)
 
 Outcome<> SourceDefinitions::load(const json::value& definitions) {
   json::value moving = movable(definitions, parts_.plan.from.vhost);
+  omit_withheld_logins(moving.get_object()["users"].get_array(), parts_.destination.definitions);
   parts_.loss_check.load_definitions(moving);
   parts_.handover.take_parameters(moving.get_object());
   for (const std::string& warning : exchange_warnings(moving))

@@ -1,7 +1,12 @@
 #include "broker/ctl/backup/restore/restore_journal.h"
 
+#include <fmt/format.h>
+
 #include <boost/json/serialize.hpp>
 #include <chrono>
+#include <cstdio>
+
+#include "broker/base/printable.h"
 
 namespace warren::ctl::backup {
 
@@ -88,7 +93,11 @@ Checked<> RestoreJournal::write(const Entry& entry) const {
 
 Checked<> RestoreJournal::finish(const json::object& last_definitions) const {
   const std::string path = is_supported_ ? path_ : "/api/definitions";
-  return without_reply(call_node(options_, {"POST", path, json::serialize(last_definitions)}));
+  const auto reply = call_node(options_, {"POST", path, json::serialize(last_definitions)});
+  if (reply)
+    for (const std::string& warning : reply->warnings)
+      fmt::print(stderr, "Warning: {}\n", printable(warning));
+  return without_reply(reply);
 }
 
 Checked<> RestoreJournal::discard() const {

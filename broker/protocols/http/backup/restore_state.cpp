@@ -75,7 +75,9 @@ awaitable<Response> finish_restore(Context& context, Request request) {
   const Response imported = co_await import_definitions(
       context, request, std::make_shared<const json::object>(*std::move(file)));
   if (imported.status >= 300) co_return imported;
-  co_return co_await delete_restore_journal(context, std::move(request));
+  Response answer = co_await delete_restore_journal(context, std::move(request));
+  if (answer.status < 300) answer.headers = imported.headers;  // the import's warnings
+  co_return answer;
 }
 
 // 201 means that there was no lease.

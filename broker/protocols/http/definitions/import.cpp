@@ -29,6 +29,7 @@
 #include "broker/protocols/http/definitions/json_scan.h"
 #include "broker/protocols/http/definitions/link_guard.h"
 #include "broker/protocols/http/definitions/nack_warning.h"
+#include "broker/protocols/http/definitions/well_known_password.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/server/request_memory.h"
 #include "broker/protocols/http/warning.h"
@@ -224,7 +225,8 @@ class Import : public std::enable_shared_from_this<Import> {
 
   awaitable<void> import_next() {
     const std::size_t number = entries_.taken();
-    const json::object members = entries_.take();
+    json::object members = entries_.take();
+    if (kind_->name == std::string_view("users")) guard_password(members);
     if (members.contains("password")) ++passwords_;
     ImportSteps entry = kind_->steps(*context_.catalog(), requester_, *file_.parsed, members);
     std::string what = entry.what;
@@ -247,6 +249,16 @@ class Import : public std::enable_shared_from_this<Import> {
     if (checks_nacks_ && nack_warning_.empty())
       nack_warning_ = nack_warning(*context_.catalog(), {kind_->name, entry.vhost, members},
                                    context_.settings.counts_nacks);
+  }
+
+  // The node's own load_definitions file applies as it is, like its other settings.
+  void guard_password(json::object& user) {
+    if (requester_.user.name.empty()) return;
+    const std::string warning =
+        withhold_well_known_password(*context_.catalog(), context_.settings.loopback_users, user);
+    if (warning.empty()) return;
+    runtime::log_warning("import: {}", warning);
+    report_.warn_first(warning);
   }
 
   // A client, or another entry of the same file, may have declared it in the meantime.
