@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <map>
 
+#include "broker/auth/well_known_logins.h"
 #include "broker/base/printable.h"
 #include "broker/ctl/backup/cluster_api.h"
 #include "broker/ctl/backup/restore/system_bindings.h"
@@ -89,6 +90,31 @@ Checked<json::object> DefinitionWriter::write_accounts() {
     own[kind] = std::move(of_caller);
   }
   return own;
+}
+
+Checked<> DefinitionWriter::delete_default_users(Whose whose) const {
+  if (selection_.vhost) return {};
+  for (const auth::WellKnownLogin& login : auth::well_known_logins) {
+    const std::string name(login.user);
+    const auto has_name = [&](const json::value& row) {
+      return json_util::text_at(row, "name") == name;
+    };
+    if ((name == options_.target.user) != (whose == Whose::caller) ||
+        std::ranges::any_of(items_at(plan_.definitions, "users"), has_name))
+      continue;
+    auto reply = call_node(options_, {"GET", path_of("users", {name}), ""});
+    if (reply && !auth::is_well_known_login(name, json_util::text_at(reply->body, "password_hash"),
+                                            json_util::text_at(reply->body, "hashing_algorithm")))
+      continue;
+    if (reply) reply = call_node(options_, {"DELETE", path_of("users", {name}), ""});
+    if (reply)
+      say(options_, fmt::format("Deleted the default user '{}', which the backup lacks", name));
+    else if (reply.error().code != code_not_found)
+      return failure(
+          fmt::format("cannot delete the default user '{}': {}", name, reply.error().text),
+          reply.error().code);
+  }
+  return {};
 }
 
 Checked<> DefinitionWriter::import_rows(const char* kind, const json::array& rows) {

@@ -27,6 +27,10 @@ class DefinitionWriter {
   // Returns the entries of the user who runs this command. They must be imported last, because they
   // can change that user's password or tags.
   Checked<boost::json::object> write_accounts();
+  // A full restore deletes a default administrator such as guest, unless the backup has that user
+  // or its password was changed. The user who runs this command can only be deleted last.
+  enum class Whose : bool { others, caller };
+  Checked<> delete_default_users(Whose whose) const;
 
  private:
   Checked<> import_rows(const char* kind, const boost::json::array& rows);

@@ -58,6 +58,9 @@ class RestoreRun {
     if (done && !is_resumed_) done = check_batches(options_, *records_, without_batches_);
     if (!done) return std::unexpected(done.error());
     if (done = write(); !done) return incomplete(done.error());
+    if (done = definitions_.delete_default_users(DefinitionWriter::Whose::caller); !done)
+      arrivals_.losses.push_back("warrenctl " + done.error().text +
+                                 ". Run 'warrenctl delete_user'");
     for (const std::string& text : plan_.warnings)
       warn_of_restore(text);
     for (const std::string& text : arrivals_.warnings)
@@ -238,6 +241,8 @@ class RestoreRun {
     if (!lacking) return std::unexpected(lacking.error());
     arrivals_.losses.insert(arrivals_.losses.end(), lacking->begin(), lacking->end());
     if (done = start_epochs(options_, journal_, plan_, entry_.started_ms); !done) return done;
+    if (done = definitions_.delete_default_users(DefinitionWriter::Whose::others); !done)
+      return done;
     return journal_.finish(*own_account);
   }
 
