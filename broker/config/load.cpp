@@ -4,11 +4,14 @@
 
 #include <algorithm>
 #include <set>
+#include <string>
+#include <utility>
 
 #include "broker/base/utf8.h"
 #include "broker/config/auth/auth_checks.h"
 #include "broker/config/auth/oauth_clients.h"
 #include "broker/config/discovery.h"
+#include "broker/config/host_name.h"
 #include "broker/config/image/bitnami.h"
 #include "broker/config/plugins/plugin_listeners.h"
 #include "broker/config/rabbitmq/tls_keys.h"
@@ -86,6 +89,14 @@ void fill_in_metrics_port(Settings& s) {
   if (port <= 65535 && !is_own) s.prometheus.port = static_cast<std::uint16_t>(port);
 }
 
+// The HTTP API needs a login and the metrics do not, so opening the one must not open the other.
+// In the image, publishing a port is a step of its own.
+std::string default_metrics_host(const Settings& s) {
+  const bool follows_management = s.prometheus_port_given || s.prometheus_needs_login ||
+                                  s.image.in_image || is_loopback_host(s.management.host);
+  return follows_management ? s.management.host : "localhost";
+}
+
 void fill_in_listeners(Settings& s, bool has_ipv6) {
   if (s.amqp_listeners.empty() && !s.amqp_listeners_off) s.amqp_listeners["default"] = {"", 5672};
   fill_in_client_listeners(s.amqp_listeners, s.from_rabbitmq, has_ipv6);
@@ -97,7 +108,7 @@ void fill_in_listeners(Settings& s, bool has_ipv6) {
   fill_in_loopback(s.tls.management, has_ipv6);
   fill_in_loopback(s.tls.prometheus, has_ipv6);
   fill_in_metrics_port(s);
-  if (s.prometheus.host.empty()) s.prometheus.host = s.management.host;
+  if (s.prometheus.host.empty()) s.prometheus.host = default_metrics_host(s);
   fill_in_loopback(s.management, has_ipv6);
   fill_in_loopback(s.prometheus, has_ipv6);
 }

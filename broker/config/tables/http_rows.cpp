@@ -55,7 +55,10 @@ Rows http_rows() {
        "free",
        0, any, "", "15692"},
       {"prometheus.tcp.ip", Unit::text, host_into(&S::prometheus),
-       "The address of the metrics listener. If unset, it is management.tcp.ip", 0, any, "", ""},
+       "The address of the metrics listener. If unset, it is localhost. It is management.tcp.ip if "
+       "that is on loopback, if the metrics' port is set or needs a login, and in the container "
+       "image",
+       0, any, "", ""},
       {"prometheus.tcp.listener", Unit::port, Assign(assign_metrics_listener),
        "The address and port of the metrics listener as address:port, or none", 0, any, "", ""},
       {"prometheus.path", Unit::text, Assign([](S& s, Text part, Text value) {

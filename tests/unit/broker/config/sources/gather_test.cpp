@@ -330,12 +330,25 @@ TEST_F(RabbitmqFiles, MetricsHaveAPortBesideTheManagements) {
   const Settings derived = load({.flags = {{"management.tcp.port", "15673"}}}).value();
   EXPECT_EQ(derived.prometheus, (Endpoint{"127.0.0.1", 15693}));
   EXPECT_FALSE(derived.prometheus_port_given);
-  EXPECT_EQ(good("management.tcp.port = 80").prometheus, (Endpoint{"0.0.0.0", 15692}));
+  EXPECT_EQ(good("management.tcp.port = 80").prometheus, (Endpoint{"127.0.0.1", 15692}));
   EXPECT_EQ(good("prometheus.tcp.port = none").prometheus.port, 0);
   const Settings given = good("prometheus.tcp.port = 9419\nprometheus.tcp.ip = ::1");
   EXPECT_EQ(given.prometheus, (Endpoint{"::1", 9419}));
   EXPECT_TRUE(given.prometheus_port_given);
   EXPECT_EQ(given.management.host, "127.0.0.1");
+}
+
+TEST_F(RabbitmqFiles, OpeningTheHttpApiDoesNotOpenTheMetrics) {
+  const std::string open = "management.tcp.ip = 10.0.0.1\n";
+  EXPECT_EQ(good(open).prometheus.host, "127.0.0.1");
+  EXPECT_EQ(good(open + "prometheus.authentication.enabled = true").prometheus.host, "10.0.0.1");
+  EXPECT_EQ(read(open, {{in_image_variable, "true"}}).settings.prometheus.host, "10.0.0.1");
+  EXPECT_EQ(load({.files = {{"warren.conf", open + "prometheus.tcp.port = 9"}}})->prometheus.host,
+            "10.0.0.1");
+  write("enabled_plugins", "[rabbitmq_management].");
+  EXPECT_EQ(good("").prometheus.host, "127.0.0.1");
+  write("enabled_plugins", "[rabbitmq_management, rabbitmq_prometheus].");
+  EXPECT_EQ(good("").prometheus.host, "0.0.0.0");
 }
 
 TEST_F(RabbitmqFiles, VariablesOverrideTheFilesButForThePort) {
