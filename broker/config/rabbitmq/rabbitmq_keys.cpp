@@ -204,7 +204,10 @@ constexpr Rule keys[] = {
     applied("web_stomp.port", "this is an older name of that setting", "web_stomp.tcp.port"),
     ignored("mqtt.retained_message_store*", "retained messages are always stored and replicated",
             "rabbit_mqtt_retained_msg_store_dets"),
-    ignored("mqtt.subscription_ttl", "use mqtt.max_session_expiry_interval_seconds instead"),
+    refused("mqtt.subscription_ttl",
+            "offline sessions would lose their messages after a day. Set "
+            "mqtt.max_session_expiry_interval_seconds instead",
+            "86400000"),
     ignored("{,web_}{mqtt,stomp}.max_connections",
             "warren.max_connections limits the connections of all protocols together", "infinity"),
     ignored("{mqtt,stomp}.tcp_listen_options.{nodelay,keepalive}", "it is always on", "true"),

@@ -351,6 +351,12 @@ TEST_F(RabbitmqFiles, OpeningTheHttpApiDoesNotOpenTheMetrics) {
   EXPECT_EQ(good("").prometheus.host, "0.0.0.0");
 }
 
+TEST_F(RabbitmqFiles, AnOldLifetimeOfMqttSessionsIsNotIgnored) {
+  EXPECT_THAT(read("mqtt.subscription_ttl = undefined").problems(),
+              HasSubstr("mqtt.max_session_expiry_interval_seconds"));
+  EXPECT_EQ(read("mqtt.subscription_ttl = 86400000").problems(), "");
+}
+
 TEST_F(RabbitmqFiles, VariablesOverrideTheFilesButForThePort) {
   const Pairs variables{{"RABBITMQ_DEFAULT_USER", "bob"},
                         {"RABBITMQ_DEFAULT_PASS_FILE", write("secret", " p#w\r\n")},
