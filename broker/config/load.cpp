@@ -13,6 +13,8 @@
 #include "broker/config/discovery.h"
 #include "broker/config/host_name.h"
 #include "broker/config/image/bitnami.h"
+#include "broker/config/image/kafka_service.h"
+#include "broker/config/image/volumes.h"
 #include "broker/config/plugins/plugin_listeners.h"
 #include "broker/config/rabbitmq/tls_keys.h"
 #include "broker/config/resolve.h"
@@ -216,6 +218,10 @@ Reading read_settings(const Sources& sources) {
   restrict_bitnami_login(settings, entries, report);
   report_tolerated_values(settings, report);
   if (report.problems.empty()) check_together(settings, report);
+  if (settings.image.in_image && !sources.is_for_tool)
+    for (std::string& problem : check_kafka_service(
+             settings, {sources.environment.begin(), sources.environment.end()}, Volumes()))
+      report.problems.push_back(std::move(problem));
   if (sources.is_for_tool) report.problems.resize(problems_of_entries);
   return reading;
 }

@@ -146,6 +146,8 @@ std::vector<fs::path> folders_to_give(const Volumes& volumes) {
       folders.push_back(folder);
   if (volumes.has_store(image_data_dir)) folders.emplace_back(image_data_dir);
   if (!folders.empty()) return folders;
+  // Kafka must still be able to use its data. The node does not start beside it.
+  if (!volumes.find_kafka_data(image_data_dir).empty()) return {};
   if (!volumes.volume_of(image_data_dir).empty())
     return {volumes.has_rabbitmq_files(image_data_dir) ? fs::path(image_data_dir) / image_subfolder
                                                        : fs::path(image_data_dir)};

@@ -110,7 +110,10 @@ class BitnamiReader {
 
   bool has_bitnami_mount() const {
     return std::ranges::any_of(volumes_.mounts(), [](const MountPoint& mount) {
-      return is_within(mount.path, "/bitnami") || is_within(mount.path, "/opt/bitnami");
+      const auto is_for_rabbitmq = [&](const std::string& top) {
+        return is_within(mount.path, top) && !is_within(mount.path, top + "/kafka");
+      };
+      return is_for_rabbitmq("/bitnami") || is_for_rabbitmq("/opt/bitnami");
     });
   }
 

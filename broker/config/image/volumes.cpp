@@ -44,6 +44,15 @@ bool may_hold_messages(const fs::path& directory) {
   });
 }
 
+// A directory that cannot be read is judged by its name.
+bool may_hold_kafka_data(const fs::path& directory) {
+  std::error_code error;
+  for (const char* name : {"meta.properties", "__cluster_metadata-0", "__consumer_offsets-0",
+                           "recovery-point-offset-checkpoint", "redpanda/controller"})
+    if (fs::exists(directory / name, error)) return true;
+  return error == std::errc::permission_denied && directory.filename().string().contains("kafka");
+}
+
 }  // namespace
 
 bool is_rabbitmq_file_name(std::string_view name) {
@@ -108,6 +117,21 @@ std::string Volumes::find_rabbitmq_node(const std::string& directory) const {
     for (const std::string& name : entry_names(on_disk(base)))
       if (may_hold_messages(on_disk(base) / name)) return fs::path(base) / name;
   }
+  return {};
+}
+
+std::string Volumes::find_kafka_data(const std::string& directory) const {
+  constexpr int max_depth = 2;  // as from /bitnami to kafka/data
+  std::vector<fs::path> level{directory};
+  for (int depth = 0; !level.empty(); ++depth)
+    for (const fs::path& path : std::exchange(level, {})) {
+      if (may_hold_kafka_data(on_disk(path))) return path;
+      if (depth == max_depth) continue;
+      for (const std::string& name : entry_names(on_disk(path)))
+        if (std::error_code error;
+            fs::is_directory(fs::symlink_status(on_disk(path / name), error)))
+          level.push_back(path / name);
+    }
   return {};
 }
 

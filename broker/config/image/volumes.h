@@ -1,4 +1,4 @@
-// Volumes: the mounts of a container, and the places where RabbitMQ's images keep their data.
+// Volumes: the mounts of a container, and the places where other brokers keep their data.
 // warren-own-folder is built from it too, so it uses only the standard library. Any thread.
 #pragma once
 
@@ -36,6 +36,9 @@ class Volumes {
   // Returns the directory of a RabbitMQ node at or below `directory` that may contain messages, or
   // an empty string. A directory that cannot be read may contain some.
   std::string find_rabbitmq_node(const std::string& directory) const;
+  // Returns a data directory of Kafka or Redpanda that is `directory` or at most two levels below
+  // it, or an empty string.
+  std::string find_kafka_data(const std::string& directory) const;
 
  private:
   std::filesystem::path root_;

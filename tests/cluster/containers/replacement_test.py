@@ -2,6 +2,7 @@
 
 import os
 
+import pytest
 from compose import NONROOT_IMAGE
 from single_containers import NO_PRIVILEGES, docker, owners_and_contents, try_docker, variables
 from stream_peer import StreamPeer
@@ -110,3 +111,18 @@ def test_scripts_find_their_tools_and_log_line(workshop):
         assert try_docker("exec", "--user", caller, node.name, "gosu", user, "true").returncode != 0
     node.exec("rabbitmqctl", "stop")
     assert docker("wait", node.name) == "0"
+
+
+@pytest.mark.parametrize("path", ["/var/lib/kafka/data", "/bitnami/kafka"])
+def test_a_volume_at_kafkas_path_is_refused(workshop, path):
+    refusal = workshop.launch(f"--volume={workshop.volume()}:{path}").refusal()
+    assert "Mount the volume at /var/lib/warren" in refusal and "WARREN_KAFKA_ENABLED" in refusal
+
+
+def test_a_volume_that_kafka_used_is_refused_and_never_changed(workshop):
+    folder = workshop.files({"meta.properties": "version=1"})
+    before = owners_and_contents(folder)
+    volume = f"--volume={folder}:/var/lib/warren"
+    assert "contains Kafka's data" in workshop.launch(volume).refusal()
+    docker("run", "--rm", volume, NONROOT_IMAGE, "warren-own-folder")
+    assert owners_and_contents(folder) == before

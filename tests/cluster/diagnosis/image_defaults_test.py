@@ -1,6 +1,7 @@
-"""The image's defaults for guest and for enabled_plugins are the same in every cluster."""
+"""What a node does with the files and variables of other brokers' images, without a container."""
 
 import pathlib
+import re
 
 import pytest
 import released
@@ -51,3 +52,14 @@ def test_release_0_5_keeps_guest_local_in_a_mixed_cluster_and_after_a_rollback(
     assert loopback_users(new.kill().start(server=old_server)) == "guest"
     # It would have started with guest open, until its catalog said otherwise.
     assert "starting again with the default settings" not in new.log()
+
+
+def test_a_listener_of_kafkas_image_is_served_or_stops_the_node(fleet: Fleet) -> None:
+    node = fleet.nodes[0]
+    port = node.port + 8
+    node.within += ["WARREN_IN_IMAGE=true", "KAFKA_PORT=tcp://127.0.0.1:9",
+                    f"KAFKA_LISTENERS=PLAINTEXT://127.0.0.1:{port},CONTROLLER://:9093"]
+    assert node.start("warren.queue_groups = 1").process.wait(60) == 1
+    assert not node.data.exists()
+    node.within += re.findall(r"\((WARREN_KAFKA_\S+)\)", node.log())
+    assert f"port: {port}, protocol: kafka" in node.start().ready().ctl("listeners")

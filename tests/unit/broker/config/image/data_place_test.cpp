@@ -2,37 +2,20 @@
 
 #include <gtest/gtest.h>
 
-#include <fstream>
 #include <string>
+
+#include "tests/unit/broker/config/image/container_files.h"
 
 namespace warren::config {
 namespace {
 
-// A container's file system, with the image's anonymous volume.
-class DataPlace : public testing::Test {
+class DataPlace : public ContainerFiles {
  protected:
-  DataPlace() {
-    std::string pattern = testing::TempDir() + "data_place.XXXXXX";
-    root = ::mkdtemp(pattern.data());
-    make("/proc/self");
-    mount("/", "/");
-    mount("/var/lib/warren", "/docker/volumes/" + std::string(64, 'a') + "/_data");
-  }
-  ~DataPlace() override { std::filesystem::remove_all(root); }
-
-  void make(const std::string& path) const { std::filesystem::create_directories(root + path); }
-  void mount(const std::string& path, const std::string& source = "/docker/volumes/mine/_data",
-             const std::string& mode = "rw") const {
-    make(path);
-    std::ofstream(root + "/proc/self/mountinfo", std::ios::app)
-        << "1 1 8:1 " << source << ' ' << path << ' ' << mode << " - ext4 /dev/sda rw\n";
-  }
   std::string chosen(const DataWishes& wishes = {}) {
     facts = {};
     return choose_data_dir(Volumes(root), wishes, facts);
   }
 
-  std::string root;
   ImageFacts facts;
 };
 
