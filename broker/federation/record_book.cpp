@@ -101,7 +101,8 @@ RecordFate RecordBook::fate_of(const LinkRecord& record, const Links& links,
     else if (other.shares_queue(record) || other.upstream_cluster == record.upstream_cluster)
       return RecordFate::forget;
   }
-  return is_uncertain ? RecordFate::keep : RecordFate::clean_up;
+  if (is_uncertain) return RecordFate::keep;
+  return record.queue.empty() ? RecordFate::forget : RecordFate::clean_up;
 }
 
 std::vector<std::string> RecordBook::names_related_to(std::string_view link_key) const {

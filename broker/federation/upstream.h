@@ -24,7 +24,8 @@ inline constexpr const char* paused_key = "paused";
 inline constexpr const char* local_access_key = "warren-local-access";
 
 // Beside an upstream's `value` in a backup or a request: the exchange links whose upstream queues
-// the cluster takes over, as a list of {"exchange", "upstream_exchange", "known_as"}.
+// the cluster takes over, as a list of {"exchange", "upstream_exchange", "known_as"}. An item
+// without an exchange stands for all of them.
 inline constexpr const char* inherited_links_member = "warren_links";
 
 enum class AckMode : std::uint8_t { on_confirm, on_publish, no_ack };

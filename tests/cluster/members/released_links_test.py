@@ -1,5 +1,7 @@
 """The exchange links of a released cluster keep their backlog, also if a twin shares it."""
 
+import pathlib
+
 import pytest
 import released
 from federation import Site
@@ -11,7 +13,8 @@ QUEUE = "federation: x -> warren"
 
 
 @pytest.mark.skipif(released.LEVEL < 5, reason="not applicable: the release has another level")
-def test_upgraded_twins_keep_the_backlog_and_then_each_get_all_messages(fleet: Fleet) -> None:
+def test_upgraded_twins_keep_the_backlog_and_then_each_get_all_messages(
+        fleet: Fleet, tmp_path: pathlib.Path) -> None:
     settings = ("cluster_name = warren", "prometheus.tcp.port = none")
     twins = [node.start(*settings, server=released_server()).ready() for node in fleet.nodes[:2]]
     first, second = sites = [Site(node.port, "/") for node in twins]
@@ -24,6 +27,7 @@ def test_upgraded_twins_keep_the_backlog_and_then_each_get_all_messages(fleet: F
             site.wait_for_links()
             site.close()
         assert hub.names("queues") == [QUEUE]
+        twins[0].ctl("backup", tmp_path / "backup")
         for node in twins:
             node.kill()
         wait_until(lambda: hub.consumers(QUEUE) == 0, what="the end of the links")
@@ -43,3 +47,13 @@ def test_upgraded_twins_keep_the_backlog_and_then_each_get_all_messages(fleet: F
         for site in sites:
             assert [message.body for message in site.receive("q", 20)] == bodies
         assert first.links()[0]["known_as"] == "warren"
+
+        # The released backup names no upstream queues, and this one has been claimed since.
+        twins[0].kill()
+        wait_until(lambda: hub.consumers(QUEUE) == 0, what="the end of the link")
+        hub.channel.queue_purge(QUEUE)
+        hub.publish("x", "k", b"inherited")
+        with Cluster(nodes=1) as restored:
+            restored.ctl(1, "restore", str(tmp_path / "backup"), "--vhost", "/")
+            restored.ctl(1, "resume_federation_upstream", "hub")
+            assert Site(restored.port(1), "/").receive("q", 1)[0].body == b"inherited"

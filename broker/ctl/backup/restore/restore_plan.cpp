@@ -112,8 +112,7 @@ class Planner {
                        is_topic ? ", but a topic of that name: use --topic" : "");
   }
 
-  // An exchange link's upstream queue is named after the link's cluster and vhost. Nothing else
-  // needs the old name, so a cluster without links keeps its own.
+  // Only federation needs the old name, so a cluster without links keeps its own.
   void plan_cluster_name() {
     if (std::ranges::none_of(items_at(plan_.definitions, "parameters"), is_upstream_row)) return;
     if (selection_.to_vhost && selection_.to_vhost != selection_.vhost)
@@ -122,19 +121,7 @@ class Planner {
           "To get them, restore it under that name",
           *selection_.vhost));
     const std::string name = cluster_name_in(saved_);
-    if (name.empty() || name == present_name_) return;
-    const auto lacks_link_names = [](const json::value& row) {
-      return is_upstream_row(row) && !row.get_object().contains(federation::inherited_links_member);
-    };
-    if (selection_.vhost &&
-        std::ranges::none_of(items_at(plan_.definitions, "parameters"), lacks_link_names))
-      return;
-    if (selection_.vhost)
-      return plan_.warnings.push_back(fmt::format(
-          "federated exchanges will not get the messages that wait upstream for cluster '{}'. To "
-          "get them, give this cluster that name with 'warrenctl set_cluster_name' before you "
-          "resume the links. Otherwise, delete those upstream queues once that cluster is gone",
-          name));
+    if (name.empty() || name == present_name_ || selection_.vhost) return;
     add("global_parameters", {{"name", "cluster_name"}, {"value", name}});
     plan_.warnings.push_back(fmt::format(
         "the cluster's name '{}' is restored too, because other federated sites know the cluster "
@@ -308,6 +295,9 @@ class Planner {
       row[kind == "vhosts" ? "name" : "vhost"] = *selection_.to_vhost;
     if (selection_.to_vhost && selection_.to_vhost != selection_.vhost)
       row.erase(federation::inherited_links_member);
+    else if (is_upstream_row(row))  // up to release 0.5.0, all links had the cluster's name
+      row.emplace(federation::inherited_links_member,
+                  json::array(1, json::object{{"known_as", cluster_name_in(saved_)}}));
     if (kind == "queues") adapt_queue(row);
     if (kind == "bindings") {
       sources_.insert(text_at(row, "source"));

@@ -12,6 +12,7 @@
 #include "broker/catalog/level_6.h"
 #include "broker/federation/link_record.h"
 #include "broker/federation/link_spec.h"
+#include "broker/federation/links.h"
 #include "broker/federation/record_book.h"
 #include "broker/federation/upstream.h"
 #include "broker/json/fields.h"
@@ -27,15 +28,32 @@ namespace {
 // These share one disk sync.
 constexpr std::size_t record_writes_at_once = 64;
 
+std::vector<federation::LinkRecord> inherited_records(const catalog::Snapshot& catalog,
+                                                      federation::LinkSpec spec,
+                                                      const boost::json::array& links) {
+  std::vector<federation::LinkRecord> records;
+  for (const boost::json::value& link : links) {
+    const std::string known_as = json_util::text_at(link, "known_as");
+    spec.name = json_util::text_at(link, "exchange");
+    spec.source = json_util::text_at(link, "upstream_exchange");
+    if (!spec.name.empty()) {
+      records.push_back(federation::LinkRecord::of(spec, known_as));
+      continue;
+    }
+    for (const auto& [key, one] : federation::links_of(catalog))
+      if (one.kind == federation::LinkKind::exchange && one.vhost == spec.vhost &&
+          one.upstream_name == spec.upstream_name)
+        records.push_back(federation::LinkRecord::of(one, known_as));
+  }
+  return records;
+}
+
 std::vector<catalog::Command> inheritance_commands(const catalog::Snapshot& catalog,
-                                                   federation::LinkSpec spec,
+                                                   const federation::LinkSpec& spec,
                                                    const boost::json::array& links) {
   const auto book = federation::RecordBook::of(catalog);
   std::vector<catalog::Command> commands;
-  for (const boost::json::value& link : links) {
-    spec.name = json_util::text_at(link, "exchange");
-    spec.source = json_util::text_at(link, "upstream_exchange");
-    const auto record = federation::LinkRecord::of(spec, json_util::text_at(link, "known_as"));
+  for (const federation::LinkRecord& record : inherited_records(catalog, spec, links)) {
     if (record.cluster_name.empty() || record.uris.empty()) continue;
     for (const std::string& name : book.names_replaced_by(record))
       commands.emplace_back(catalog::DeleteParameter{"", catalog::internal_component, name});

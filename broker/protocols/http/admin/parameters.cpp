@@ -132,9 +132,17 @@ awaitable<Response> store_upstream(Context& context, Request request, json::valu
   const json::value body = json_util::parsed(request.body);
   const json::array& links = json_util::items_at(body, federation::inherited_links_member);
   const auto catalog = context.catalog();
-  if (links.empty() || !request.is_administrator() || !catalog ||
-      !catalog->allows(catalog::level_6))
-    co_return co_await put(value);
+  if (links.empty() || !request.is_administrator() || !catalog) co_return co_await put(value);
+  if (!catalog->allows(catalog::level_6)) {
+    const std::string name = json_util::text_at(links.front(), "known_as");
+    const Response stored = co_await put(value);
+    if (name == catalog->cluster_name()) co_return stored;
+    co_return with_warning(
+        stored, fmt::format("below feature level 6, federated exchanges get the messages that wait "
+                            "upstream for cluster '{}' only if this cluster has that name. Run "
+                            "'warrenctl set_cluster_name' before you resume the links",
+                            name));
+  }
   json::value paused = value;
   paused.get_object()[federation::paused_key] = true;
   const Response stored = co_await put(paused);

@@ -113,6 +113,7 @@ TEST_F(RecordBookTest, ALinkHasOneNameAtEachAddress) {
   book_.put(inherited.name(), inherited);
   EXPECT_TRUE(book_.inherits_queue(spec_));
   EXPECT_EQ(book_.record_for(spec_, cluster_), inherited);
+  EXPECT_EQ(book_.fate_of(inherited, {}, cluster_), RecordFate::forget);
 }
 
 TEST_F(RecordBookTest, ARecordKeepsNamesThatAreNotUtf8) {
