@@ -312,10 +312,7 @@ class DatabaseOpener {
 
   bool any_abstains() const {
     const std::string from(1, static_cast<char>(StateTag::abstain));
-    std::unique_ptr<rocksdb::Iterator> abstaining(
-        database_->db_->NewIterator(rocksdb::ReadOptions(), database_->state_));
-    abstaining->Seek(from);
-    return abstaining->Valid() && abstaining->key().starts_with(from);
+    return !StateCopy::of(*database_).with_prefix(from).empty();
   }
 
   // The evidence of a loss, the note or the old mark, goes only after the replicas are told.
@@ -336,15 +333,10 @@ class DatabaseOpener {
   Done make_replicas_abstain() {
     rocksdb::WriteBatch batch;
     const std::string from(1, static_cast<char>(StateTag::member));
-    std::unique_ptr<rocksdb::Iterator> members(
-        database_->db_->NewIterator(rocksdb::ReadOptions(), database_->state_));
-    for (members->Seek(from); members->Valid() && members->key().starts_with(from);
-         members->Next()) {
-      Decoder key(std::string_view(members->key().data(), members->key().size()).substr(1));
-      batch.Put(database_->state_, state_key(StateTag::abstain, raft::GroupId(key.u32())), "");
+    for (const auto& [key, member] : StateCopy::of(*database_).with_prefix(from)) {
+      const raft::GroupId group(Decoder(key).u32());
+      batch.Put(database_->state_, state_key(StateTag::abstain, group), "");
     }
-    if (!members->status().ok())
-      return refuse_damage(dir(), "the list of groups: " + members->status().ToString());
     return write_synced(batch);
   }
 

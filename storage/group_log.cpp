@@ -9,6 +9,7 @@
 #include "storage/check.h"
 #include "storage/disk/record_filter.h"
 #include "storage/group_state.h"
+#include "storage/integrity/checked_scan.h"
 #include "storage/log_records.h"
 
 namespace warren::storage {
@@ -291,7 +292,7 @@ std::vector<raft::Entry> GroupLog::entries(raft::GroupId id, raft::Index first, 
 
 void GroupLog::read_from_disk(const Group& group, raft::Index first, raft::Index last,
                               std::uint64_t max_bytes, std::vector<raft::Entry>& out) const {
-  RecordRange records(database_, group.id, first, last.next());
+  RecordRange records(database_, group.id, first, last.next(), with_deleted_ranges());
   std::uint64_t bytes = 0;
   for (raft::Index next = first; next <= last; next = next.next()) {
     const std::string key = log_key(group.id, next, 0);

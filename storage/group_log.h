@@ -17,6 +17,7 @@
 #include "raft/ports.h"
 #include "storage/committer.h"
 #include "storage/database.h"
+#include "storage/index_runs.h"
 #include "storage/keys.h"
 #include "storage/read_pool.h"
 
@@ -26,12 +27,6 @@ class RecordFilter;
 
 // Runs a function on the owner's reactor, later. Called from any thread.
 using Post = std::function<void(std::function<void()>)>;
-
-struct IndexRange {
-  raft::Index first;
-  raft::Index last;
-  bool operator==(const IndexRange&) const = default;
-};
 
 class GroupLog final : public raft::LogStore {
  public:

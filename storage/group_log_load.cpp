@@ -7,6 +7,8 @@
 #include "storage/check.h"
 #include "storage/group_log.h"
 #include "storage/group_state.h"
+#include "storage/integrity/checked_scan.h"
+#include "storage/integrity/state_copy.h"
 #include "storage/log_records.h"
 
 namespace warren::storage {
@@ -44,15 +46,8 @@ std::expected<void, OpenError> read_state(const Database& database, StateTag tag
 std::expected<std::vector<raft::GroupId>, OpenError> GroupLog::stored_groups(Database& database) {
   std::vector<raft::GroupId> groups;
   const std::string from(1, static_cast<char>(StateTag::member));
-  std::unique_ptr<rocksdb::Iterator> it(
-      database.db().NewIterator(rocksdb::ReadOptions(), database.state()));
-  for (it->Seek(from); it->Valid() && it->key().starts_with(from); it->Next()) {
-    Decoder key(std::string_view(it->key().data(), it->key().size()).substr(1));
-    groups.emplace_back(key.u32());
-  }
-  if (!it->status().ok())
-    return std::unexpected(
-        damage(database.directory(), "the list of groups: " + it->status().ToString()));
+  for (const auto& [key, member] : StateCopy::of(database).with_prefix(from))
+    groups.emplace_back(Decoder(key).u32());
   return groups;
 }
 
@@ -94,7 +89,7 @@ void GroupLog::drop_abandoned(Database& database, Group& group, rocksdb::WriteBa
                     state_key(StateTag::part_index, id.next()));
   if (!group.begun) return;
   for (raft::Index from = group.begun->after.next();;) {
-    RecordRange records(database, id, from, RecordRange::no_end);
+    RecordRange records(database, id, from, RecordRange::no_end, with_deleted_ranges());
     for (; records.valid(); records.next())
       if (const auto key = parse_log_key(records.key());
           key && key->generation == group.begun->generation)
@@ -107,25 +102,17 @@ void GroupLog::drop_abandoned(Database& database, Group& group, rocksdb::WriteBa
   batch.Delete(database.state(), state_key(StateTag::begun, id));
 }
 
+// Each entry is looked up: a scan that skips damage would end the log early (checked_scan.h).
 std::expected<void, OpenError> GroupLog::scan_log(Group& group) {
-  RecordRange records(database_, group.id, group.first, RecordRange::no_end);
-  for (; records.valid(); records.next()) {
-    const auto key = parse_log_key(records.key());
-    if (!key) return damaged(database_, group.id, "a key of the log is malformed");
-    if (key->generation != 0) continue;
-    if (key->index != group.last.next())
-      return damaged(database_, group.id,
-                     "entries are missing before " + std::to_string(key->index.value));
-    auto entry = parse_log_record(key->index, records.value());
-    if (!entry)
-      return damaged(database_, group.id,
-                     "entry " + std::to_string(key->index.value) + " is malformed");
-    remember(group, *entry, 0);
+  const auto read_next = [&] { return read_record(database_, {group.id, group.last.next(), 0}); };
+  ReadEntry read = read_next();
+  for (; read.entry; read = read_next()) {
+    remember(group, *read.entry, 0);
     evict();
   }
   const raft::Index covered = group.snapshot ? group.snapshot->meta.index : raft::Index();
-  if (records.failed()) {
-    if (group.last >= covered) return damaged(database_, group.id, records.damage().text);
+  if (!read.error.empty()) {
+    if (group.last >= covered) return damaged(database_, group.id, read.error);
     // That part is not replayed: it is log only for followers, which can have the snapshot.
     forget_recent(group, raft::Index());
     group.terms.clear();
@@ -134,6 +121,14 @@ std::expected<void, OpenError> GroupLog::scan_log(Group& group) {
     group.last = covered;
     group.previous = group.snapshot->meta.term;
     return scan_log(group);
+  }
+  for (RecordRange rest(database_, group.id, group.last.next(), RecordRange::no_end); rest.valid();
+       rest.next()) {
+    const auto key = parse_log_key(rest.key());
+    if (!key) return damaged(database_, group.id, "a key of the log is malformed");
+    if (key->generation == 0)
+      return damaged(database_, group.id,
+                     "entries are missing before " + std::to_string(key->index.value));
   }
   if (group.first > covered.next())
     return damaged(database_, group.id, "log entries are missing between the snapshot and the log");

@@ -22,6 +22,7 @@ ReadEntry read_record(const Database& database, const LogKey& key,
 
 // The records of one group from `first` up to, not including, `end`. RocksDB reads a value as soon
 // as it reaches its key, so without the bound a damaged record beyond it would fail the iteration.
+// With the default options it can skip a damaged table: see integrity/checked_scan.h.
 class RecordRange {
  public:
   static constexpr raft::Index no_end{~std::uint64_t{0}};

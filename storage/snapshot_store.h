@@ -18,6 +18,7 @@
 #include "storage/committer.h"
 #include "storage/database.h"
 #include "storage/group_log.h"
+#include "storage/index_runs.h"
 
 namespace warren::storage {
 
@@ -55,9 +56,17 @@ class SnapshotReader {
   const raft::SnapshotMeta& meta() const;
   // The next parts in order of key, at least one; empty: all read, or error() is set.
   std::vector<SnapshotPart> next_parts(std::size_t max_bytes);
-  // The next stored entries above `after` and up to the snapshot's index. next_parts() must not be
-  // called afterwards.
+  // Restricts next_entries() to these. By default it looks for every index.
+  void select_entries(IndexRuns wanted);
+  // The next stored entries above `after` and up to the snapshot's index. They end before one that
+  // is unreadable: that is reported (damage_reports.h), and sets error() until the next call.
+  // next_parts() must not be called afterwards.
   std::vector<raft::Entry> next_entries(raft::Index after, std::size_t max_bytes);
+  // The selected entries that next_entries() has passed because the store does not have them.
+  const IndexRuns& absent_entries() const;
+  raft::Index damaged_entry() const;  // the cause of error(); 0 if that is something else
+  // One entry, if it is stored and readable. It sets error() as next_entries() does.
+  std::optional<raft::Entry> entry(raft::Index index);
   const std::string& error() const;
   // A counter of how much the logs of these groups have grown by what only snapshots carry.
   std::uint64_t retained_bytes(std::span<const raft::GroupId> groups) const;

@@ -86,6 +86,25 @@ void Snapshots::tick(const raft::Status& status, BootTime now) {
   if (all_parts || is_due(now)) write(status.configuration, all_parts, now);
 }
 
+storage::IndexRuns Snapshots::named_entries() const {
+  storage::IndexRuns named;
+  replica_.for_each_named(replica_.state().applied(), [&](EntryIndex entry) {
+    storage::add_run(named, {raft::Index(entry.value), raft::Index(entry.value)});
+  });
+  return named;
+}
+
+storage::IndexRuns Snapshots::snapshot_entries() const {
+  IndexRanges settled = unreferenced_.by_state;
+  settled.add(unreferenced_.by_written);
+  storage::IndexRuns others;
+  for (const EntryRange& range : settled.take_below(UINT64_MAX))
+    others.push_back({range.first, range.last});
+  const raft::Index applied(replica_.state().applied().value);
+  return storage::union_of(storage::union_of(others, {{applied.next(), storage::highest_index}}),
+                           named_entries());
+}
+
 bool Snapshots::is_due(BootTime now) const {
   if (replica_.state().applied().value <= last_.index.value) return false;
   const std::uint64_t due =

@@ -12,6 +12,7 @@
 #include "broker/raft_group/index_ranges.h"
 #include "broker/raft_group/replica.h"
 #include "raft/ready.h"
+#include "storage/index_runs.h"
 
 namespace warren::raft_group {
 
@@ -55,6 +56,10 @@ class Snapshots {
   bool writing() const { return last_.writing; }
   raft::Index index() const { return last_.index; }  // of the newest snapshot; 0 if there is none
   std::uint64_t log_bytes_since() const { return log_bytes_ - last_.log_bytes; }
+  // The entries that the state names. It takes time in proportion to their number.
+  storage::IndexRuns named_entries() const;
+  // At least the entries that the durable snapshot or any later one names.
+  storage::IndexRuns snapshot_entries() const;
 
  private:
   bool is_due(BootTime now) const;

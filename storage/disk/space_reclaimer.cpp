@@ -82,12 +82,6 @@ std::uint64_t snapshot_number(const Database& database, raft::GroupId group) {
   return record ? record->number : 0;
 }
 
-std::optional<raft::Entry> entry_at(SnapshotReader& reader, raft::Index index) {
-  auto found = reader.next_entries(index.previous(), 1);
-  if (found.empty() || found.front().index != index) return std::nullopt;
-  return std::move(found.front());
-}
-
 // The size of a group's live entries, estimated from a sample of those below `end`.
 struct Weight {
   double wanted = 0;  // bytes that are still needed
@@ -100,7 +94,7 @@ Weight weigh_sample(RecordTrimmer& trimmer, SnapshotReader& reader,
   Weight sum;
   double entries = 0;
   for (raft::Index index : sample) {
-    const auto entry = entry_at(reader, index);
+    const auto entry = reader.entry(index);
     if (!entry) continue;
     const std::size_t bytes = entry->bytes().size();
     const std::size_t wanted = trimmer.weigh(index, entry->bytes());

@@ -26,6 +26,9 @@ struct Damage {
   std::string text;   // RocksDB's error, and the file name if it is known
 };
 
+// The text for an entry that its group's state names, but that the store does not have.
+inline constexpr char missing_entry[] = "the entry is missing in the store";
+
 // Returns the first table or blob file that an error mentions, such as "000012.sst", or an empty
 // string.
 std::string file_named_in(std::string_view error);

@@ -7,6 +7,7 @@
 #include <random>
 #include <utility>
 
+#include "storage/integrity/checked_scan.h"
 #include "storage/keys.h"
 
 namespace warren::storage {
@@ -65,7 +66,7 @@ std::expected<std::unique_ptr<DiskStoreHistory>, OpenError> DiskStoreHistory::be
 
 bool DiskStoreHistory::load() {
   const std::unique_ptr<rocksdb::Iterator> records(
-      database_.db().NewIterator(rocksdb::ReadOptions(), database_.identity()));
+      database_.db().NewIterator(with_deleted_ranges(), database_.identity()));  // it has none
   for (records->SeekToFirst(); records->Valid(); records->Next()) {
     const std::string_view key = records->key().ToStringView();
     Decoder in(records->value().ToStringView());

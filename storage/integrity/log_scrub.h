@@ -1,7 +1,8 @@
 // LogScrub: reads all stored entries, a piece at a time, so that RocksDB verifies their checksums,
-// and reports those that are damaged, or whose file was deleted (damage_reports.h). It holds no
-// file between pieces. Its owner sets the pace (broker/cluster/repair/scrubber.h). One thread at a
-// time, and never a reactor.
+// and reports those that are damaged, or whose file was deleted (damage_reports.h). It may skip
+// the entries behind a damaged table, which TableScrub finds. It holds no file between pieces. Its
+// owner sets the pace (broker/cluster/repair/scrubber.h). One thread at a time, and never a
+// reactor.
 #pragma once
 
 #include <cstddef>

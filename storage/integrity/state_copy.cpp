@@ -5,6 +5,7 @@
 #include <rocksdb/write_batch.h>
 
 #include "storage/check.h"
+#include "storage/integrity/checked_scan.h"
 #include "storage/keys.h"
 
 namespace warren::storage {
@@ -99,14 +100,10 @@ std::expected<void, std::string> StateCopy::load() {
 
 std::expected<void, std::string> StateCopy::load_range(const std::string& first,
                                                        const std::string& end) {
-  const rocksdb::Slice bound = end;
-  rocksdb::ReadOptions options;
-  options.iterate_upper_bound = &bound;
-  options.fill_cache = false;
-  const std::unique_ptr<rocksdb::Iterator> stored(db_.NewIterator(options, family_));
-  for (stored->Seek(first); stored->Valid(); stored->Next())
-    records_.emplace(stored->key().ToStringView(), stored->value().ToStringView());
-  if (!stored->status().ok()) return std::unexpected(stored->status().ToString());
+  const rocksdb::Status status = scan_checked(
+      db_, family_, first, end,
+      [this](std::string_view key, std::string_view value) { records_.emplace(key, value); });
+  if (!status.ok()) return std::unexpected(status.ToString());
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/catalog/levels.h"
+#include "broker/cluster/lane/needed_entries.h"
 #include "broker/runtime/log.h"
 
 namespace warren::cluster {
@@ -267,8 +268,11 @@ void Lane::send_snapshot(raft::GroupId group, raft::Term term, raft::MemberId to
   const bool is_repair =
       std::ranges::any_of(groups_.driver().progress(group),
                           [&](const auto& one) { return one.member == to && !one.in_snapshot; });
+  const auto list = [this, id = GroupId(group.value)](peers::EntryList which, auto answer) {
+    reactor_.post([=, this] { answer(list_entries(*this, id, which)); });
+  };
   around_.wire.send_snapshot({GroupId(group.value), term, to, partial, sent,
-                              around_.node_status.name_of(NodeId(to.node)), is_repair});
+                              around_.node_status.name_of(NodeId(to.node)), is_repair, list});
 }
 
 }  // namespace warren::cluster

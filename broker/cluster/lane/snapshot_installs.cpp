@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/cluster/lane/needed_entries.h"
 #include "broker/peers/raft_codec.h"
 #include "broker/runtime/log.h"
 #include "raft/configuration.h"
@@ -20,6 +21,9 @@ std::optional<storage::SnapshotPart> decode_chunk(const std::string& chunk) {
 }
 
 }  // namespace
+
+PendingInstall::PendingInstall(Lane& lane, storage::GroupLog& log, Refusals& refusals)
+    : lane_(lane), log_(log), refusals_(refusals), pause_(lane.reactor()) {}
 
 PendingInstall::~PendingInstall() {
   if (!install_) return;
@@ -42,19 +46,56 @@ bool PendingInstall::begin(const proto::SnapshotPart& part) {
   if (!group->begin_install(meta_)) return false;
   // Keep the entries that are already durable and committed on this replica.
   install_ = std::make_unique<storage::SnapshotInstall>(log_, raft::GroupId(group_.value), applied);
+  present_ = {{raft::Index(), applied}};
+  if (group_ != catalog_group_id && applied < meta_.index)
+    needs_ = std::make_unique<SnapshotNeeds>();
   return true;
 }
 
-void PendingInstall::take(proto::SnapshotPart part, std::function<void(bool)> done) {
-  if (!install_ && !begin(part)) return done(false);
+bool PendingInstall::put(proto::SnapshotPart& part) {
   for (const std::string& chunk : part.chunks()) {
     auto decoded = decode_chunk(chunk);
-    if (!decoded) return done(false);
+    if (!decoded) return false;
     install_->put_part(decoded->key, decoded->octets);
+    if (needs_) needs_->add(*decoded);
   }
-  for (proto::RaftEntry& entry : *part.mutable_live_entries())
+  if (needs_ && (part.chunks().empty() || part.last()))
+    needed_ = std::exchange(needs_, nullptr)->take(meta_.index);
+  for (proto::RaftEntry& entry : *part.mutable_live_entries()) {
+    const raft::Index index(entry.index());
+    storage::add_run(present_, {index, index});
     install_->put_entry(peers::decode(entry));
+  }
+  for (int at = 0; at + 1 < part.settled_size(); at += 2)
+    storage::add_run(settled_, {raft::Index(part.settled(at)), raft::Index(part.settled(at + 1))});
+  return true;
+}
+
+// A node of 0.5.0 does not say which entries were settled during the transfer. Its next snapshot
+// shows it: settled entries are not named again, but those that damage hides are missing again.
+bool PendingInstall::is_complete(bool lists_settled) {
+  storage::IndexRuns missing =
+      storage::difference_of(storage::difference_of(needed_, present_), settled_);
+  storage::IndexRuns& before = refusals_[group_];
+  const bool is_repeated = !storage::intersection_of(missing, before).empty();
+  if (missing.empty() ||
+      (!lists_settled && ((!before.empty() && !is_repeated) || may_lack_entries(lane_)))) {
+    refusals_.erase(group_);
+    return true;
+  }
+  if (!is_repeated)
+    runtime::log_warning(
+        "group {}: refused a snapshot that lacks entry {}, and waits for another one. If none is "
+        "installed, check the disk of the group's leader, and transfer the leadership",
+        group_.value, missing.front().first.value);
+  before = std::move(missing);
+  return false;
+}
+
+void PendingInstall::take(proto::SnapshotPart part, std::function<void(bool)> done) {
+  if ((!install_ && !begin(part)) || !put(part)) return done(false);
   if (!part.last()) return install_->when_room([done = std::move(done)] { done(true); });
+  if (!is_complete(part.lists_settled())) return done(false);
   install_->commit(meta_, [this, done = std::move(done)] {
     install_.reset();
     lane_.groups().find(group_)->finish_install(meta_, lane_.reactor().now());
@@ -81,7 +122,8 @@ void SnapshotInstalls::take(std::uint64_t stream, proto::SnapshotPart part,
   {
     std::lock_guard lock(mutex_);
     auto& slot = installs_[stream];
-    if (!slot) slot = std::make_shared<PendingInstall>(lanes_.at(index), *logs_[index]);
+    if (!slot)
+      slot = std::make_shared<PendingInstall>(lanes_.at(index), *logs_[index], refusals_[index]);
     install = slot;
     if (!part.unpaced()) next = pace_.next(bytes, part.awaited(), std::chrono::steady_clock::now());
   }

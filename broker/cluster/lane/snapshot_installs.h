@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <vector>
 
 #include "broker/cluster/lane/lanes.h"
 #include "broker/peers/snapshot_pace.h"
@@ -17,17 +18,23 @@
 #include "proto/raft.pb.h"
 #include "raft/types.h"
 #include "storage/group_log.h"
+#include "storage/index_runs.h"
 #include "storage/snapshot_store.h"
 
 namespace warren::cluster {
 
-// The install for one stream. Lives on the group's lane.
+class SnapshotNeeds;
+
+// The install for one stream. It refuses a snapshot that lacks an entry which its state names.
+// Lives on the group's lane.
 class PendingInstall {
  public:
   using Taken = std::function<void(bool)>;
 
-  PendingInstall(Lane& lane, storage::GroupLog& log)
-      : lane_(lane), log_(log), pause_(lane.reactor()) {}
+  // For each group of a lane: the entries for whose lack its last snapshot was refused.
+  using Refusals = std::map<GroupId, storage::IndexRuns>;
+
+  PendingInstall(Lane& lane, storage::GroupLog& log, Refusals& refusals);
   ~PendingInstall();
   Lane& lane() { return lane_; }
 
@@ -40,12 +47,17 @@ class PendingInstall {
 
  private:
   bool begin(const proto::SnapshotPart& part);
+  bool put(proto::SnapshotPart& part);
+  bool is_complete(bool lists_settled);
 
   Lane& lane_;
   storage::GroupLog& log_;
+  Refusals& refusals_;
   GroupId group_;
   raft::SnapshotMeta meta_;
   std::unique_ptr<storage::SnapshotInstall> install_;
+  std::unique_ptr<SnapshotNeeds> needs_;  // null once the state has arrived
+  storage::IndexRuns needed_, present_, settled_;
   runtime::Timer pause_;
 };
 
@@ -53,7 +65,7 @@ class SnapshotInstalls final : public peers::SnapshotReceiver {
  public:
   // The lanes and their logs must outlive this object.
   SnapshotInstalls(Lanes& lanes, std::vector<storage::GroupLog*> logs)
-      : lanes_(lanes), logs_(std::move(logs)) {}
+      : lanes_(lanes), logs_(std::move(logs)), refusals_(logs_.size()) {}
 
   void take(std::uint64_t stream, proto::SnapshotPart part, PendingInstall::Taken done) override;
   void end(std::uint64_t stream) override;
@@ -62,6 +74,7 @@ class SnapshotInstalls final : public peers::SnapshotReceiver {
  private:
   Lanes& lanes_;
   const std::vector<storage::GroupLog*> logs_;
+  std::vector<PendingInstall::Refusals> refusals_;  // each used on its lane only
   std::mutex mutex_;
   std::map<std::uint64_t, std::shared_ptr<PendingInstall>> installs_;  // each used on its lane only
   peers::SnapshotPace pace_;

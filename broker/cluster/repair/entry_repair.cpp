@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/cluster/lane/needed_entries.h"
 #include "broker/peers/raft_codec.h"
 
 namespace warren::cluster {
@@ -109,13 +110,16 @@ void EntryRepair::on_own_read(Key key, const storage::ReadEntry& read,
     if (!use(key, {*read.entry, trimmed_through})) end_attempt(key, false);
     return;
   }
-  if (read.error.empty()) {
+  const raft_group::Group* group = find(key);
+  const bool is_missing = group != nullptr && group->is_readable() && !may_lack_entries(lane_) &&
+                          group->replica().names(EntryIndex(key.second.value));
+  if (read.error.empty() && !is_missing) {
     store_.release_reads(key.first, read);
     return end_attempt(key, true);
   }
   Repair& repair = repairs_.at(key);
-  repair.error = read.error;
-  log_.on_found(key.first, key.second, read.error);
+  repair.error = read.error.empty() ? storage::missing_entry : read.error;
+  log_.on_found(key.first, key.second, repair.error);
   if (discard_if_unneeded(key)) return end_attempt(key, true);
   const raft::Configuration members = lane_.groups().driver().status(key.first).configuration;
   repair.silent.clear();

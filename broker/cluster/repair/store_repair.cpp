@@ -11,6 +11,7 @@ namespace warren::cluster {
 namespace {
 constexpr std::chrono::seconds log_interval{60};  // RocksDB retries a compaction every second
 constexpr Milliseconds part_time_limit{5000};
+constexpr Milliseconds first_audit_delay{5000};
 
 // It blocks, even on a reactor: an entry that needs a page of an index cannot be applied in steps.
 // The caller checks the copy against the page's summary.
@@ -37,10 +38,14 @@ StoreRepair::StoreRepair(const Parts& parts)
       lanes_(parts.lanes),
       scrubber_(parts.lanes.at(0).reactor(), parts.read_pool),
       state_repair_(parts.lanes.at(0).reactor(), parts.read_pool) {
-  for (std::size_t i = 0; i < lanes_.size(); ++i)
+  for (std::size_t i = 0; i < lanes_.size(); ++i) {
     repairs_.push_back(std::make_unique<EntryRepair>(lanes_.at(i), *parts.stores[i], parts.wire,
                                                      parts.node_status,
                                                      storage::damage_counts(database_)));
+    audits_.push_back(std::make_unique<EntryAudit>(
+        lanes_.at(i), parts.stores[i]->group_log(),
+        [this](const storage::Damage& damage) { storage::report_damage(database_, damage); }));
+  }
   for (const auto& store : parts.stores)
     store->set_spare_parts(std::bind_front(fetch_snapshot_part, std::ref(parts.wire)));
   parts.wire.answers().on<peers::FetchSnapshotPart>(
@@ -66,6 +71,12 @@ StoreRepair::~StoreRepair() {
 
 void StoreRepair::start_scrub() {
   lanes_.at(0).reactor().post([this] { scrubber_.start(); });
+  start_audits(first_audit_delay);
+}
+
+void StoreRepair::start_audits(Milliseconds delay) {
+  for (std::size_t i = 0; i < lanes_.size(); ++i)
+    lanes_.at(i).reactor().post([this, i, delay] { audits_[i]->start(delay); });
 }
 
 void StoreRepair::on_damage(const storage::Damage& damage) {
@@ -88,6 +99,7 @@ void StoreRepair::on_unknown_damage(const std::string& text) {
       "directory. A single node must have its queues moved to a new one",
       database_.directory(), text);
   scrubber_.hurry();
+  if (storage::file_named_in(text).ends_with(".sst")) start_audits({});
 }
 
 }  // namespace warren::cluster

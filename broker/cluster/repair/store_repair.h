@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/cluster/lane/lanes.h"
+#include "broker/cluster/repair/entry_audit.h"
 #include "broker/cluster/repair/entry_repair.h"
 #include "broker/cluster/repair/scrubber.h"
 #include "broker/cluster/repair/state_repair.h"
@@ -33,10 +34,12 @@ class StoreRepair {
  private:
   void on_damage(const storage::Damage& damage);
   void on_unknown_damage(const std::string& text);
+  void start_audits(Milliseconds delay);
 
   storage::Database& database_;
   Lanes& lanes_;
   std::vector<std::unique_ptr<EntryRepair>> repairs_;  // each used on its lane
+  std::vector<std::unique_ptr<EntryAudit>> audits_;    // likewise
   // These three are used on the first lane.
   Scrubber scrubber_;
   StateRepair state_repair_;

@@ -1,11 +1,13 @@
 #include "broker/peers/grpc/snapshot_sender.h"
 
+#include <future>
 #include <utility>
 
 #include "broker/peers/raft_codec.h"
 #include "broker/runtime/log.h"
 #include "proto/raft.grpc.pb.h"
 #include "raft/configuration.h"
+#include "storage/integrity/damage_reports.h"
 #include "storage/snapshot_store.h"
 
 namespace warren::peers {
@@ -18,6 +20,11 @@ constexpr std::size_t part_bytes = 256u << 10;
 constexpr std::chrono::seconds chase{3};
 // Consecutive refusals. A follower that is writing its own snapshot refuses briefly.
 constexpr int most_refusals = 30;
+// A stream waits for the repair of an entry, because the next one would start from the beginning.
+constexpr Milliseconds repair_poll_period{50};
+constexpr int most_repair_polls = 60;
+constexpr int most_settled_in_part = 32'768;  // numbers
+constexpr int most_missing_reported = 256;
 
 // A part of the state is sent as one chunk: the key's length, the key, then the data.
 std::string encode_chunk(const storage::SnapshotPart& part) {
@@ -28,9 +35,9 @@ std::string encode_chunk(const storage::SnapshotPart& part) {
   return chunk;
 }
 
-// Writes the state, and then the entries above `after`. Returns false if a write failed.
-bool write_contents(storage::SnapshotReader& reader, raft::Index after,
-                    const std::function<bool(proto::SnapshotPart)>& write) {
+// Returns false if a write failed.
+bool write_state(storage::SnapshotReader& reader,
+                 const std::function<bool(proto::SnapshotPart)>& write) {
   bool good = true;
   for (auto parts = reader.next_parts(part_bytes); good && !parts.empty();
        parts = reader.next_parts(part_bytes)) {
@@ -39,15 +46,7 @@ bool write_contents(storage::SnapshotReader& reader, raft::Index after,
       message.add_chunks(encode_chunk(part));
     good = write(std::move(message));
   }
-  for (auto entries = reader.next_entries(after, part_bytes); good && !entries.empty();
-       entries = reader.next_entries(after, part_bytes)) {
-    proto::SnapshotPart message;
-    for (const raft::Entry& entry : entries)
-      encode(entry, *message.add_live_entries());
-    after = entries.back().index;
-    good = write(std::move(message));
-  }
-  return good;
+  return good && reader.error().empty();
 }
 
 }  // namespace
@@ -153,13 +152,100 @@ proto::SnapshotPart SnapshotSender::head_of(const Job& job, const raft::Snapshot
   head.set_snapshot_term(meta.term.value);
   head.set_configuration(raft::encode_configuration(meta.configuration));
   head.set_after(after.value);
+  head.set_lists_settled(true);
   return head;
 }
 
-std::optional<raft::Index> SnapshotSender::stream(Sender& sender, const Job& job) {
+// A reactor that has stopped does not answer.
+std::optional<storage::IndexRuns> SnapshotSender::list(const Job& job, EntryList which) {
+  const auto answer = std::make_shared<std::promise<std::optional<storage::IndexRuns>>>();
+  auto listed = answer->get_future();
+  job.list_entries(which, [answer](auto runs) { answer->set_value(std::move(runs)); });
+  while (listed.wait_for(repair_poll_period) != std::future_status::ready)
+    if (const std::lock_guard lock(mutex_); stopping_) return std::nullopt;
+  return listed.get();
+}
+
+// Without this check, each attempt would send everything before that entry again.
+bool SnapshotSender::is_still_unreadable(Sender& sender, const Job& job) {
+  const auto known = sender.unreadable.find(job.group);
+  if (known == sender.unreadable.end()) return false;
+  const auto reader = storage::SnapshotReader::open(database_, raft::GroupId(job.group.value));
+  if (reader && !reader->entry(known->second)) {
+    if (!reader->error().empty()) return true;
+    const auto required = list(job, EntryList::required);
+    if (!required || storage::first_above(*required, known->second.previous()) == known->second) {
+      wait_until(std::chrono::steady_clock::now() + std::chrono::seconds(1));  // listing is costly
+      return true;
+    }
+  }
+  sender.unreadable.erase(known);
+  return false;
+}
+
+// The entries are listed first: a snapshot that is opened afterwards names no others.
+std::unique_ptr<storage::SnapshotReader> SnapshotSender::open_reader(Sender& sender,
+                                                                     const Job& job) {
+  std::optional<storage::IndexRuns> wanted = storage::IndexRuns();
+  if (!job.state_only)
+    wanted = is_still_unreadable(sender, job) ? std::nullopt : list(job, EntryList::of_snapshot);
+  if (!wanted) return nullptr;
   auto reader = storage::SnapshotReader::open(database_, raft::GroupId(job.group.value));
+  if (reader) reader->select_entries(*std::move(wanted));
+  return reader;
+}
+
+bool SnapshotSender::write_entries(Sender& sender, storage::SnapshotReader& reader,
+                                   raft::Index after, const Write& write) {
+  for (int polls = 0; polls < most_repair_polls;) {
+    const std::vector<raft::Entry> entries = reader.next_entries(after, part_bytes);
+    if (entries.empty() && reader.damaged_entry() == raft::Index()) return reader.error().empty();
+    if (entries.empty()) {
+      ++polls;
+      note_progress(sender);
+      wait_until(std::chrono::steady_clock::now() + repair_poll_period);
+      continue;
+    }
+    polls = 0;
+    proto::SnapshotPart message;
+    for (const raft::Entry& entry : entries)
+      encode(entry, *message.add_live_entries());
+    after = entries.back().index;
+    if (!write(std::move(message))) return false;
+  }
+  return false;
+}
+
+// An absent entry is settled only if the state does not name it any more.
+bool SnapshotSender::write_settled(Sender& sender, const Job& job, const storage::IndexRuns& absent,
+                                   const Write& write) {
+  if (absent.empty()) return true;
+  const auto required = list(job, EntryList::required);
+  if (!required) return false;
+  if (const auto missing = storage::intersection_of(absent, *required); !missing.empty()) {
+    sender.unreadable[job.group] = missing.front().first;
+    auto index = storage::first_above(missing, {});
+    for (int count = 0; index && count < most_missing_reported; ++count) {
+      storage::report_damage(database_,
+                             {raft::GroupId(job.group.value), *index, storage::missing_entry});
+      index = storage::first_above(missing, *index);
+    }
+    return false;
+  }
+  proto::SnapshotPart message;
+  for (const storage::IndexRange& run : absent) {
+    if (message.settled_size() >= most_settled_in_part && !write(std::exchange(message, {})))
+      return false;
+    message.add_settled(run.first.value);
+    message.add_settled(run.last.value);
+  }
+  return write(std::move(message));
+}
+
+std::optional<raft::Index> SnapshotSender::stream(Sender& sender, const Job& job) {
   const Calls::Way way = way_(NodeId(job.to.node));
-  if (!reader || !way.channel) return std::nullopt;
+  const auto reader = way.channel ? open_reader(sender, job) : nullptr;
+  if (!reader) return std::nullopt;
   const raft::SnapshotMeta& meta = reader->meta();
   // While publishers are active, a follower would never catch up if all entries were sent again.
   Installed& installed = sender.installed[{job.group, job.to}];
@@ -197,12 +283,14 @@ std::optional<raft::Index> SnapshotSender::stream(Sender& sender, const Job& job
       wait_until(pace.next(part.ByteSizeLong(), awaited, std::chrono::steady_clock::now()));
     return taken;
   };
-  bool good = write_contents(*reader, has, write);
+  const bool good = write_state(*reader, write) && write_entries(sender, *reader, has, write) &&
+                    write_settled(sender, job, reader->absent_entries(), write);
+  if (reader->damaged_entry() != raft::Index())
+    sender.unreadable[job.group] = reader->damaged_entry();
   if (!reader->error().empty()) {
     runtime::log_error("group {}: cannot read the snapshot to send: {}. Check this node's disk",
                        job.group.value, reader->error());
     context.TryCancel();
-    good = false;
   }
   proto::SnapshotPart last;
   last.set_last(true);

@@ -18,6 +18,11 @@
 #include "broker/peers/wire.h"
 #include "proto/raft.pb.h"
 #include "storage/database.h"
+#include "storage/index_runs.h"
+
+namespace warren::storage {
+class SnapshotReader;
+}
 
 namespace warren::peers {
 
@@ -38,6 +43,7 @@ class SnapshotSender {
 
  private:
   using Job = SnapshotJob;
+  using Write = std::function<bool(proto::SnapshotPart)>;
 
   // Records that an earlier stream gave a replica all live entries up to `index`.
   struct Installed {
@@ -51,7 +57,9 @@ class SnapshotSender {
     std::string node_name;
     std::deque<Job> jobs;
     std::map<std::pair<GroupId, raft::MemberId>, Installed> installed;  // only `thread` uses it
-    grpc::ClientContext* context = nullptr;                             // of the stream in progress
+    // Entries that have ended a stream, and were not repaired. Only `thread` uses it.
+    std::map<GroupId, raft::Index> unreadable;
+    grpc::ClientContext* context = nullptr;  // of the stream in progress
     std::chrono::steady_clock::time_point progress;
     std::thread thread;
   };
@@ -59,6 +67,13 @@ class SnapshotSender {
   void run(Sender& sender);
   void watch();
   std::optional<raft::Index> stream(Sender& sender, const Job& job);
+  std::unique_ptr<storage::SnapshotReader> open_reader(Sender& sender, const Job& job);
+  bool is_still_unreadable(Sender& sender, const Job& job);
+  std::optional<storage::IndexRuns> list(const Job& job, EntryList which);
+  bool write_entries(Sender& sender, storage::SnapshotReader& reader, raft::Index after,
+                     const Write& write);
+  bool write_settled(Sender& sender, const Job& job, const storage::IndexRuns& absent,
+                     const Write& write);
   static proto::SnapshotPart head_of(const Job& job, const raft::SnapshotMeta& meta,
                                      raft::Index after);
   void wait_until(SnapshotPace::Time time);

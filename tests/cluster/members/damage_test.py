@@ -123,6 +123,32 @@ def test_the_scrub_replaces_a_lost_file_while_the_others_have_it(nodes):
     consume(two, "q")
 
 
+def test_entries_behind_a_damaged_table_are_repaired_and_reach_a_new_replica(fleet):
+    one, two, three = fleet.start(3, *SETTINGS, "warren.queue_groups = 1")
+    small = [body("small", number)[:200] for number in range(COUNT)]  # these stay in the tables
+    with one.connect() as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        channel.queue_declare("small", durable=True)
+        for message in small:
+            channel.basic_publish("", "small", message)
+    publish(one, "q")  # the log is compacted
+    write_files(one)
+    table = next(file for file in (one.kill().data / "store").glob("*.sst")
+                 if small[100] in file.read_bytes())
+    with table.open("r+b") as opened:
+        opened.seek(table.read_bytes().index(small[100]))
+        opened.write(b"damage")
+    lead(one.start().ready(), "small")
+    three.wipe().start().ready().says("group 1: installed a snapshot")
+    assert "group 1: sending the snapshot" in one.log()
+    one.says("damaged entries:")
+    lead(three, "small")
+    with two.connect() as connection:
+        channel = connection.channel()
+        assert [channel.basic_get("small")[2] for _ in small] == small
+
+
 def test_a_single_node_names_what_is_affected_and_serves_the_rest(fleet):
     node = fleet.nodes[0].start(*SETTINGS).ready()
     for queue in ("q", "other"):

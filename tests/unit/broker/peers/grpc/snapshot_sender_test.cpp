@@ -9,6 +9,7 @@
 
 #include "broker/peers/grpc/credentials.h"
 #include "proto/raft.grpc.pb.h"
+#include "storage/integrity/damage_reports.h"
 #include "storage/snapshot_store.h"
 #include "tests/unit/storage/fixture.h"
 
@@ -35,19 +36,23 @@ class Follower final : public proto::Raft::Service {
 
   bool installs = true;
   std::vector<std::uint64_t> entries;  // received
-  int unpaced = 0;                     // parts
+  std::vector<std::uint64_t> settled;
+  int unpaced = 0;  // parts
 
  private:
   grpc::Status InstallSnapshot(grpc::ServerContext*, grpc::ServerReader<proto::SnapshotPart>* parts,
                                proto::SnapshotResult* result) override {
     if (hangs_) let_go_.get_future().wait();
     proto::SnapshotPart part;
+    bool has_last = false;
     while (parts->Read(&part) && (installs || part.after() == 0)) {
+      has_last = part.last();
       unpaced += part.unpaced() ? 1 : 0;
       for (const proto::RaftEntry& entry : part.live_entries())
         entries.push_back(entry.index());
+      settled.insert(settled.end(), part.settled().begin(), part.settled().end());
     }
-    result->set_installed(installs);
+    result->set_installed(installs && has_last);
     return grpc::Status::OK;
   }
 
@@ -75,13 +80,25 @@ class SnapshotSenderTest : public ::testing::Test {
   // Whether it was installed; waits ten seconds at most.
   std::future<bool> send(SnapshotSender& streams, std::uint32_t node, bool may_leave_out = true) {
     auto told = std::make_shared<std::promise<bool>>();
-    streams.send(
-        {GroupId(1), raft::Term(1), {node, node, 1}, may_leave_out, [told](raft::Index, bool ok) {
-           told->set_value(ok);
-         }});
+    streams.send({.group = GroupId(1),
+                  .term = raft::Term(1),
+                  .to = {node, node, 1},
+                  .may_leave_out = may_leave_out,
+                  .sent = [told](raft::Index, bool ok) { told->set_value(ok); },
+                  .list_entries =
+                      [this](EntryList which, const auto& answer) {
+                        answer(which == EntryList::required ? required : of_snapshot);
+                      }});
     return told->get_future();
   }
 
+  void delete_first_entry() {
+    store.log->compact(group_one, raft::Index(3));
+    store.log->delete_entries(group_one, {{raft::Index(1), raft::Index(1)}});
+    store.committer->flush();
+  }
+
+  storage::IndexRuns of_snapshot{{raft::Index(1), storage::highest_index}}, required = of_snapshot;
   storage::TempDir dir;
   storage::TestStore store{dir.path()};
   Follower hung{true};
@@ -146,6 +163,32 @@ TEST_F(SnapshotSenderTest, PartsThatMakeUpForGrowthAreNotPaced) {
   EXPECT_TRUE(send(streams, 3).get());
   EXPECT_GE(good.unpaced, 5) << "twice the growth, in parts of 300 kB, less the first part";
   EXPECT_LE(good.unpaced, 7) << "the last two parts are small";
+}
+
+TEST_F(SnapshotSenderTest, AnEntryThatWasSettledMeanwhileIsListed) {
+  delete_first_entry();
+  required = {{raft::Index(2), raft::Index(2)}};
+  SnapshotSender streams(*store.database, way, [] { return false; });
+  EXPECT_TRUE(send(streams, 3).get());
+  EXPECT_EQ(good.entries, (std::vector<std::uint64_t>{2}));
+  EXPECT_EQ(good.settled, (std::vector<std::uint64_t>{1, 1}));
+}
+
+TEST_F(SnapshotSenderTest, NoSnapshotIsCompletedUntilAMissingEntryIsRepaired) {
+  delete_first_entry();
+  std::vector<raft::Index> reported;
+  storage::watch_damage(*store.database, [&](const auto& one) { reported.push_back(one.index); });
+  SnapshotSender streams(*store.database, way, [] { return false; });
+  EXPECT_FALSE(send(streams, 3).get());
+  EXPECT_EQ(reported, std::vector{raft::Index(1)});
+  good.entries.clear();
+  EXPECT_FALSE(send(streams, 3).get());
+  EXPECT_TRUE(good.entries.empty()) << "the transfer is not repeated in vain";
+  store.log->rewrite_entry(group_one, storage::make_entry(1, 1, "copy"), [] {});
+  store.committer->flush();
+  EXPECT_TRUE(send(streams, 3).get());
+  EXPECT_EQ(good.entries, (std::vector<std::uint64_t>{1, 2}));
+  storage::watch_damage(*store.database, nullptr);
 }
 
 TEST_F(SnapshotSenderTest, NodeThatNobodyKnowsIsToldAsFailed) {

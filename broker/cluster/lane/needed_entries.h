@@ -1,0 +1,34 @@
+// Which log entries a replica must have, according to its state. A scan of the store cannot tell
+// that, because it does not see an entry that is missing. On the group's lane.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "broker/cluster/lane/lane.h"
+#include "broker/peers/wire.h"
+#include "broker/queue_group/queue_state.h"
+#include "storage/index_runs.h"
+#include "storage/snapshot_store.h"
+
+namespace warren::cluster {
+
+// After a forced recovery, a state may name entries that no replica has.
+bool may_lack_entries(Lane& lane);
+// Answers a snapshot's sender: see peers::ListEntries.
+std::optional<storage::IndexRuns> list_entries(Lane& lane, GroupId id, peers::EntryList which);
+
+// Finds the entries that a queue group's snapshot names, before that snapshot is installed.
+class SnapshotNeeds {
+ public:
+  SnapshotNeeds();
+  void add(const storage::SnapshotPart& part);  // in the order of their keys
+  // Call it once, after the last part. It frees the decoded state. The result is empty if a part is
+  // malformed, which loading the snapshot reports.
+  storage::IndexRuns take(raft::Index through);
+
+ private:
+  std::unique_ptr<queue_group::QueueState> state_;  // without the rows of pages
+};
+
+}  // namespace warren::cluster
