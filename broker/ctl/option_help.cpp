@@ -32,7 +32,9 @@ constexpr OptionHelp option_helps[] = {
     {"--append", "Add the messages even to queues that already hold some"},
     {"--apply-to", "all (default), exchanges, queues, classic_queues, quorum_queues or streams"},
     {"--backup", "Check only this backup (default: all)", "verify_backup"},
-    {"--backup", "The name of the backup in FOLDER (default: the newest complete one)"},
+    {"--backup",
+     "The name of the backup in FOLDER (default for a restore: this cluster's newest complete "
+     "one)"},
     {"--binding-keys", "Create one partition for each of these keys, instead of numbered ones"},
     {"--by-source", "Lists nothing, because logins are not counted by source address"},
     {"--cancel", "Keep nodes in the cluster that have not finished leaving"},

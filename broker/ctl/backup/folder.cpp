@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/file.h>
 
 #include <algorithm>
@@ -9,6 +10,8 @@
 #include <boost/json/serialize.hpp>
 #include <cstdlib>
 #include <ctime>
+#include <map>
+#include <utility>
 
 #include "broker/ctl/backup/content_store.h"
 #include "broker/ctl/backup/omissions.h"
@@ -81,11 +84,38 @@ Checked<Folder> Folder::open_to_write(const Path& path) {
   return folder;
 }
 
-const std::string& Folder::preferred_backup() const {
-  const auto complete = std::find_if(backups_.rbegin(), backups_.rend(), [](const auto& name) {
-    return !name.ends_with(incomplete_suffix);
-  });
-  return complete == backups_.rend() ? backups_.back() : *complete;
+Checked<Folder::Choice> Folder::choose_backup(const std::string& cluster_id) const {
+  struct Source {
+    std::string name, newest, complete;
+    const std::string& preferred() const { return complete.empty() ? newest : complete; }
+  };
+  std::map<std::string, Source> sources;  // by the cluster's id
+  std::vector<std::pair<std::string, Failure>> unreadable;
+  for (const std::string& name : backups_) {
+    const auto found = manifest(name);
+    if (!found) {
+      unreadable.emplace_back(name, found.error());
+      continue;
+    }
+    Source& source = sources[json_util::text_at(*found, "cluster_id")];
+    source.name = json_util::text_at(*found, "cluster_name");
+    source.newest = name;
+    if (!name.ends_with(incomplete_suffix)) source.complete = name;
+  }
+  const auto chosen = sources.size() == 1 ? sources.begin() : sources.find(cluster_id);
+  for (const auto& [name, error] : unreadable)
+    if (sources.empty() || (chosen != sources.end() && name > chosen->second.preferred() &&
+                            !name.ends_with(incomplete_suffix)))
+      return failure(error.text + ". Choose another backup with --backup");
+  if (chosen != sources.end()) return Choice{chosen->second.preferred(), chosen->second.newest};
+  std::vector<std::string> choices;
+  choices.reserve(sources.size());
+  for (const auto& [id, source] : sources)
+    choices.push_back(fmt::format("{} of cluster '{}' ({})", source.preferred(), source.name, id));
+  return failure(
+      fmt::format("{} has backups of several clusters, and none of this one. Choose one with "
+                  "--backup. The newest are: {}",
+                  path_.string(), fmt::join(choices, ", ")));
 }
 
 Checked<> Folder::lock(int flags, int operation) {

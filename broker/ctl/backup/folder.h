@@ -27,8 +27,14 @@ class Folder {
   Path data() const { return path_ / "data"; }
   // The finished backups, oldest first. Those with omissions are incomplete.
   const std::vector<std::string>& backups() const { return backups_; }
-  // The newest complete backup, or the newest if none is complete.
-  const std::string& preferred_backup() const;
+  struct Choice {
+    std::string backup;
+    std::string newest;  // of the same cluster; it differs if it is incomplete
+  };
+  // The backup for a restore into that cluster: its own newest complete one, or its newest if none
+  // is complete. It takes another cluster's only if the folder has no others, and otherwise fails
+  // with a list. A manifest that cannot be read fails too, if it may be the right one.
+  Checked<Choice> choose_backup(const std::string& cluster_id) const;
   Checked<boost::json::object> manifest(const std::string& name) const;
   // `file` is an object that write() has returned.
   Checked<std::string> read(const std::string& name, const boost::json::value& file) const;

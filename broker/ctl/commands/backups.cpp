@@ -3,13 +3,16 @@
 #include <malloc.h>
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "broker/ctl/backup/cluster_api.h"
 #include "broker/ctl/backup/restore/restore_backup.h"
+#include "broker/ctl/backup/restore/restore_journal.h"
 #include "broker/ctl/backup/take_backup.h"
 #include "broker/ctl/backup/throttle.h"
 #include "broker/ctl/command.h"
@@ -129,6 +132,25 @@ int run_verify_backup(const Options& options) {
               {{"backups", boost::json::array(names.begin(), names.end())}});
 }
 
+// A newer backup, or one of another cluster, may have been taken since a restore was interrupted.
+backup::Checked<std::string> backup_to_restore(const Options& options, const backup::Folder& folder,
+                                               const backup::Selection& selection) {
+  if (const auto named = options.value("--backup")) return *named;
+  const auto cluster = backup::describe_cluster(options);
+  if (!cluster) return std::unexpected(cluster.error());
+  const auto journal = backup::RestoreJournal::open(options, selection);
+  if (!journal) return std::unexpected(journal.error());
+  if (const auto& unfinished = journal->unfinished();
+      unfinished && std::ranges::count(folder.backups(), unfinished->backup) > 0)
+    return unfinished->backup;
+  const auto choice = folder.choose_backup(display_text(*cluster, "cluster_id"));
+  if (!choice) return std::unexpected(choice.error());
+  if (choice->backup != choice->newest)
+    fmt::print(stderr, "Warning: backup {} is newer, but incomplete. --backup selects it\n",
+               choice->newest);
+  return choice->backup;
+}
+
 int run_restore(const Options& options) {
   backup::Selection selection{options.value("--vhost"), options.value("--queue"),
                               options.value("--to-vhost"), options.value("--to-queue"),
@@ -149,12 +171,10 @@ int run_restore(const Options& options) {
   const auto folder = backup::Folder::open_to_read(options.argument(0));
   if (!folder) return report_backup(options, folder.error());
   if (const int code = check_backup_node(options)) return code;
-  const std::string name = options.value("--backup").value_or(folder->preferred_backup());
-  if (!options.value("--backup") && name != folder->backups().back())
-    fmt::print(stderr, "Warning: backup {} is newer, but incomplete. --backup selects it\n",
-               folder->backups().back());
+  const auto name = backup_to_restore(options, *folder, selection);
+  if (!name) return report_backup(options, name.error());
   keep_freed_buffers();
-  const auto restored = backup::restore_backup(options, *folder, name, selection);
+  const auto restored = backup::restore_backup(options, *folder, *name, selection);
   if (!restored) return report_backup(options, restored.error());
   if (restored->paused_shovels > 0)
     say(options, "The restored shovels are paused: start each with warrenctl resume_shovel");

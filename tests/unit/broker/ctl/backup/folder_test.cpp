@@ -35,6 +35,12 @@ class BackupFolder : public testing::Test {
     return folder->data() / file;
   }
 
+  // Returns the backup's name, or the error.
+  std::string choice_for(const std::string& cluster) const {
+    const auto choice = Folder::open_to_read(path).value().choose_backup(cluster);
+    return choice ? choice->backup : choice.error().text;
+  }
+
   std::string path = testing::TempDir() + "backup-XXXXXX";
 };
 
@@ -71,11 +77,35 @@ TEST_F(BackupFolder, AnIncompleteBackupDisplacesOnlyIncompleteOnes) {
   take("a", 1, false);
   EXPECT_TRUE(std::filesystem::exists(oldest) && std::filesystem::exists(complete));
   EXPECT_FALSE(std::filesystem::exists(incomplete));
-  EXPECT_TRUE(Folder::open_to_read(path).value().preferred_backup().starts_with("0000002"));
+  EXPECT_TRUE(choice_for("a").starts_with("0000002"));
   take("a", 2);
   EXPECT_TRUE(std::filesystem::exists(complete)) << "the incomplete one does not count";
   take("a", 2);
   EXPECT_EQ(Folder::open_to_read(path).value().backups().size(), 2u);
+}
+
+TEST_F(BackupFolder, ARestoreChoosesAnotherClustersBackupOnlyIfThereAreNoOthers) {
+  take("a", 9);
+  EXPECT_TRUE(choice_for("new").starts_with("0000001"));
+  take("b", 9);
+  take("c", 9, false);
+  take("b", 9);
+  EXPECT_TRUE(choice_for("a").starts_with("0000001"));
+  EXPECT_TRUE(choice_for("b").starts_with("0000004"));
+  EXPECT_TRUE(choice_for("c").starts_with("0000003")) << "its own, although it is incomplete";
+  const std::string refusal = choice_for("new");
+  for (const char* part : {"--backup", "0000001-", "0000003-", "0000004-"})
+    EXPECT_TRUE(refusal.contains(part)) << refusal;
+}
+
+TEST_F(BackupFolder, ARestoreDoesNotIgnoreADamagedBackupThatMayBeTheNewest) {
+  take("a", 9);
+  take("a", 9);
+  take("b", 9);
+  const std::string second = Folder::open_to_read(path).value().backups()[1];
+  ASSERT_TRUE(write_whole(Path(path) / second / "manifest.json", "{}"));
+  EXPECT_TRUE(choice_for("a").contains("is damaged"));
+  EXPECT_TRUE(choice_for("b").starts_with("0000003"));
 }
 
 TEST_F(BackupFolder, StartingAfreshDeletesOnlyWhatNoBackupCanNeed) {
