@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "broker/base/edit_distance.h"
+#include "broker/config/remote_path.h"
 #include "broker/ctl/command_line.h"
 #include "broker/ctl/commands/create_certificates.h"
 #include "broker/ctl/commands/move_from.h"
@@ -14,6 +15,24 @@
 namespace warren::ctl {
 
 namespace {
+
+// A usage names a path FILE, FOLDER or DIR. An argument that is a path comes last.
+int check_paths(const Command& command, const Options& options) {
+  const auto check = [](std::string_view name, std::string_view kind,
+                        const std::string& path) -> int {
+    if (kind != "FILE" && kind != "FOLDER" && kind != "DIR") return exit_ok;
+    if (kind != "FILE" && path == "-")
+      return report_usage(fmt::format("{} must be a folder, not standard input or output", name));
+    const auto error = config::remote_path_error(path);
+    return error ? report_usage(fmt::format("{} {}", name, *error)) : exit_ok;
+  };
+  for (const DeclaredOption& option : options_in(command.usage))
+    if (const int code = check(option.name, option.value, options.value(option.name).value_or("")))
+      return code;
+  std::string_view last = command.usage.substr(command.usage.rfind(' ') + 1);
+  if (last.contains("FILE|-")) last = "FILE";
+  return options.arguments.empty() ? exit_ok : check(last, last, options.arguments.back());
+}
 
 // Only the host of -n says where to ask. With several nodes on it another one may answer, and a
 // script that resets rabbit2@host must not reset that one. "rabbit" is any broker's usual name.
@@ -103,6 +122,7 @@ int run_command(const Options& options) {
                                     command.usage.empty() ? "no arguments" : command.usage,
                                     tool_names[std::to_underlying(options.tool)],
                                     command.help.example.empty() ? "" : " ", command.help.example));
+  if (const int code = check_paths(command, options)) return code;
   // A command that declares this option shows its effects instead.
   const bool is_dry_run = options.has("--dry-run");
   if (is_dry_run && !command.usage.contains("[--dry-run]")) return exit_ok;

@@ -1,7 +1,7 @@
 #include "broker/shovel/body.h"
 
 #include <cerrno>
-#include <random>
+#include <cstdlib>
 #include <system_error>
 
 namespace warren::shovel {
@@ -15,9 +15,10 @@ std::string last_error() {
 }  // namespace
 
 Outcome<std::shared_ptr<SpoolFile>> SpoolFile::create(const std::string& directory) {
-  const std::string path = fmt::format("{}/shovel-{:08x}.tmp", directory, std::random_device()());
+  std::string path = directory + "/shovel-XXXXXX";
+  const int descriptor = ::mkstemp(path.data());  // with mode 0600
   auto spool = std::make_shared<SpoolFile>();
-  spool->file_.reset(std::fopen(path.c_str(), "w+xe"));
+  if (descriptor >= 0) spool->file_.reset(::fdopen(descriptor, "w+"));
   if (!spool->file_ || std::remove(path.c_str()) != 0)
     return fault("cannot create a temporary file in {}: {}", directory, last_error());
   std::setvbuf(spool->file_.get(), nullptr, _IONBF, 0);

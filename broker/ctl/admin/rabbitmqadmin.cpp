@@ -15,9 +15,11 @@
 #include "broker/auth/password.h"
 #include "broker/base/printable.h"
 #include "broker/base/version.h"
+#include "broker/config/remote_path.h"
 #include "broker/config/values.h"
 #include "broker/ctl/admin/admin_output.h"
 #include "broker/ctl/admin/admin_requests.h"
+#include "broker/ctl/private_file.h"
 #include "broker/ctl/progress.h"
 
 namespace warren::ctl {
@@ -134,9 +136,17 @@ class AdminRun {
     return text.str();
   }
 
+  int prepare_output(const std::string& path) const {
+    if (const auto error = config::remote_path_error(path))
+      return report_admin_usage("the file " + *error);
+    const auto prepared = prepare_private_file(path);
+    return prepared ? exit_ok : report(options_, exit_data, prepared.error());
+  }
+
   int write_output(const std::string& path, const std::string& bytes) const {
-    if (std::ofstream(path, std::ios::binary) << bytes << std::flush) return exit_ok;
-    return report_file("write", path);
+    if (const int code = prepare_output(path)) return code;
+    const auto written = write_private_file(path, bytes);
+    return written ? exit_ok : report(options_, exit_data, written.error());
   }
 
   int report_file(const char* action, const std::string& path) const {
@@ -179,6 +189,7 @@ class AdminRun {
     if (!definitions) return definitions.error();
     const std::string path = definitions_file(), text = json_text(*definitions) + "\n";
     if (path == "-") {
+      make_output_private();
       fmt::print("{}", text);
       return exit_ok;
     }
@@ -218,7 +229,7 @@ class AdminRun {
     if (!path.empty() && integer_at(request_.body, "count") != 1)
       return report_admin_usage("payload_file takes one message, so count must be 1");
     // The message may be removed from its queue, so the file must be writable before.
-    if (!path.empty() && !std::ofstream(path, std::ios::app)) return report_file("write", path);
+    if (const int code = path.empty() ? exit_ok : prepare_output(path)) return code;
     const Answer messages = send();
     if (!messages) return messages.error();
     if (path.empty() || items_of(*messages).empty()) return print_rows(*messages, {});

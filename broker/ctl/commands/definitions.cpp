@@ -12,6 +12,7 @@
 
 #include "broker/base/printable.h"
 #include "broker/ctl/command.h"
+#include "broker/ctl/private_file.h"
 #include "broker/ctl/progress.h"
 
 namespace warren::ctl {
@@ -36,14 +37,13 @@ int export_definitions(const Options& options) {
         "the node's answer is not a JSON object: check that this is the port of its HTTP API");
   const std::string text = json_text(*all) + "\n";
   if (file == "-") {
+    make_output_private();
     std::fwrite(text.data(), 1, text.size(), stdout);
     return exit_ok;
   }
   say(options, fmt::format("Exporting definitions to \"{}\" ...", file));
-  std::ofstream out(file, std::ios::binary | std::ios::trunc);
-  out << text;
-  out.close();
-  return out ? tell(options, "") : report(options, exit_data, file + ": cannot be written");
+  const auto written = write_private_file(file, text);
+  return written ? tell(options, "") : report(options, exit_data, written.error());
 }
 
 int import_definitions(const Options& options) {

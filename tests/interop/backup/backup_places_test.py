@@ -1,0 +1,87 @@
+"""Where warrenctl writes, who can read it, and which backup of a shared folder it restores."""
+
+import pathlib
+import stat
+import subprocess
+from collections.abc import Iterator
+
+import pika
+import pytest
+from one_node import Node
+from port_blocks import reserve_ports
+from warren_cluster import CTL
+
+PORT = reserve_ports()
+PRODUCTION, STAGING, NEW = PORT, PORT + 4, PORT + 8  # the HTTP port is the next one
+Path = pathlib.Path
+
+
+@pytest.fixture(scope="module", autouse=True)
+def nodes() -> Iterator[None]:
+    with Node(PRODUCTION) as production, Node(STAGING) as staging, Node(NEW) as new:
+        for node in (production, staging, new):
+            node.wait()
+        yield
+
+
+def ctl(port: int, *arguments: object, code: int = 0, cwd: Path | None = None) -> str:
+    done = subprocess.run([CTL, "--port", str(port + 1), *map(str, arguments)], cwd=cwd,
+                          capture_output=True, text=True, umask=0o022, timeout=60, check=False)
+    assert done.returncode == code, done
+    return done.stdout + done.stderr
+
+
+def connect(port: int) -> pika.BlockingConnection:
+    return pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", port))
+
+
+def mode_of(path: Path) -> int:
+    return stat.S_IMODE(path.stat().st_mode)
+
+
+def test_a_restore_takes_no_other_clusters_backup_by_itself(tmp_path: Path) -> None:
+    for port, body in (PRODUCTION, b"real"), (STAGING, b"test"):
+        with connect(port) as connection:
+            channel = connection.channel()
+            channel.confirm_delivery()
+            channel.queue_declare("orders", durable=True)
+            channel.basic_publish("", "orders", body)
+        ctl(port, "backup", "--keep", 1, tmp_path)
+    ctl(PRODUCTION, "purge_queue", "orders")
+    ctl(PRODUCTION, "restore", "--queue", "orders", tmp_path)
+
+    names = sorted(path.name for path in tmp_path.glob("0*"))
+    for selection in (), ("--queue", "orders"):
+        refusal = ctl(NEW, "restore", *selection, tmp_path, code=65)
+        assert len(names) == 2 and all(name in refusal for name in names)
+    ctl(NEW, "restore", "--backup", names[0], tmp_path)
+    for port in PRODUCTION, NEW:
+        with connect(port) as connection:
+            assert connection.channel().basic_get("orders")[2] == b"real"
+
+
+@pytest.mark.parametrize("command", [
+    "backup", "restore", "verify_backup", "save_group 1", "export_definitions",
+    "import_definitions", "create_certificates --directory", "failover_test --report",
+    "move_from amqp://127.0.0.1:1 --save-to"])
+def test_a_remote_address_is_not_taken_for_a_local_path(tmp_path: Path, command: str) -> None:
+    for address in "s3://bucket.invalid/x", "me@vault.invalid:/srv", "vault.invalid:x":
+        assert "remote address" in ctl(STAGING, *command.split(), address, code=64, cwd=tmp_path)
+    assert not list(tmp_path.iterdir())
+
+
+def test_exported_definitions_are_closed_to_other_users(tmp_path: Path) -> None:
+    for name, mode in ("open", 0o666), ("shared", 0o640), ("redirected", 0o644):
+        (tmp_path / name).write_text("older and longer" * 1000)
+        (tmp_path / name).chmod(mode)
+    for name in "new-03:00.json", "open", "shared":
+        ctl(STAGING, "export_definitions", name, cwd=tmp_path)
+    with (tmp_path / "redirected").open("w") as file:
+        subprocess.run([CTL, "--port", str(STAGING + 1), "export_definitions", "-"],
+                       stdout=file, timeout=60, check=True)
+    subprocess.run(["rabbitmqadmin", "--port", str(STAGING + 1), "export", "admin"],
+                   executable=CTL, cwd=tmp_path, umask=0o022, timeout=60, check=True)
+    assert {path.name: mode_of(path) for path in tmp_path.iterdir()} == {
+        "new-03:00.json": 0o600, "open": 0o600, "shared": 0o640, "redirected": 0o600,
+        "admin": 0o600}
+    assert len({path.read_text() for path in tmp_path.iterdir()}) == 1
