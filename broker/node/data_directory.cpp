@@ -3,13 +3,14 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <sys/stat.h>
 #include <unistd.h>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
 #include <iterator>
 
+#include "broker/config/remote_path.h"
+#include "broker/node/store/file_modes.h"
 #include "broker/runtime/log.h"
 
 namespace warren {
@@ -66,9 +67,10 @@ Result<void> DataDirectory::prepare_store() const {
   const fs::path store = (path_ / "store").lexically_normal();
   std::error_code error;
   const fs::file_status found = fs::status(store, error);
+  if (const auto remote = config::remote_path_error(path_.string()); remote && !fs::exists(found))
+    return fail(ReplyCode::internal_error, "data_dir " + *remote);
   if (!fs::exists(found)) fs::create_directories(store.parent_path().parent_path(), error);
-  if (!fs::exists(found) || (found.permissions() & fs::perms::others_all) == fs::perms::none)
-    ::umask(::umask(S_IRWXG | S_IRWXO) | S_IRWXO);
+  close_data_to_others(path_);
   fs::create_directories(store, error);
   if (!error) return fs::exists(found) ? Result<void>() : set_mark(current_defaults_file, true);
   return fail(ReplyCode::internal_error,

@@ -17,9 +17,8 @@ class DataDirectory {
  public:
   explicit DataDirectory(std::filesystem::path path) : path_(std::move(path)) {}
 
-  // Creates the directory `store` if it is missing. Unless that has been open to all users before,
-  // it changes the process's umask, so that only the owner and the group can read what the node
-  // writes.
+  // Creates the directory `store` if it is missing. From then on, only the owner and the group can
+  // read the node's data: see store/file_modes.h.
   Result<void> prepare_store() const;
 
   enum class OldStore : bool { forgotten, kept };

@@ -12,7 +12,7 @@ def mode_of(path: pathlib.Path) -> int:
     return stat.S_IMODE(path.lstat().st_mode)
 
 
-def test_a_new_store_is_private_and_an_open_one_stays_open(tmp_path: pathlib.Path) -> None:
+def test_new_and_older_stores_are_closed_to_other_users(tmp_path: pathlib.Path) -> None:
     data = tmp_path / "shared" / "data"
 
     def open_to_all() -> set[pathlib.Path]:
@@ -26,7 +26,14 @@ def test_a_new_store_is_private_and_an_open_one_stays_open(tmp_path: pathlib.Pat
         assert open_to_all() == set()
     assert (mode_of(data.parent), mode_of(data / "store")) == (0o755, 0o750)
 
-    (data / "store").chmod(0o755)
+    # As older releases left them, and with what Kubernetes' fsGroup adds.
+    (data / "store.kept-1").mkdir()
+    (data / "store.kept-1" / "000001.log").touch()
+    for store in data.glob("store*"):
+        store.chmod(0o2775)
+        for file in store.iterdir():
+            file.chmod(0o664)
     with Node(PORT, settings={"data_dir": data}, umask=0o022) as node:
         node.wait()
-    assert {data / "store", data / "store" / "CURRENT"} <= open_to_all()
+    assert open_to_all() == set()
+    assert (mode_of(data / "store"), mode_of(data / "store" / "warren-lock")) == (0o2770, 0o660)
