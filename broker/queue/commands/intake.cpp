@@ -188,7 +188,7 @@ Intake::Enqueued Intake::enqueue_all(const Enqueue& command, std::uint64_t size,
     }
     if (open && is_duplicate(*record, command)) {
       note_sequence(*record, command, true);
-      record->ledger.note(Incident::duplicate);
+      queues_.note(id, Incident::duplicate);
       ++enqueued.queues;
       continue;
     }

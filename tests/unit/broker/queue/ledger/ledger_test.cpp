@@ -93,6 +93,18 @@ TEST_F(QueueLedger, CountsRefusalsAndDuplicatesOutsideTheBalance) {
   EXPECT_EQ(ledger().count(Incident::refused), 2u);
 }
 
+TEST_F(QueueLedger, ADuplicateOrARefusalReachesTheNextSnapshot) {
+  Settings settings{.overflow = Overflow::reject_publish, .max_length = 1};
+  settings.duplicates.keys_end_with_messages = true;
+  create(settings);
+  publish(bills, 10, {}, {}, 0, {1, 2});
+  for (const DuplicateKey key : {DuplicateKey{1, 2}, DuplicateKey{3, 4}}) {
+    machine.clear_changed();
+    publish(bills, 10, {}, {}, 0, key);
+    EXPECT_TRUE(machine.queues().changed().contains(bills));
+  }
+}
+
 TEST_F(QueueLedger, CountsALostDeadLetterOnce) {
   create(with_dead_letters());
   for (const MessageId message : publish_many(bills, 2))
