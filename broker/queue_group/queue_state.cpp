@@ -152,7 +152,7 @@ class BatchRun {
     if (seal_ < verdicts_.sealed.size()) found = verdicts_.sealed[seal_++];
     // The leader's verdict cannot include the publishes that were in flight.
     if (const queue::QueueRecord* record = machine_.find(s.queue); record && s.if_no_delayed)
-      found.in_use |= !record->delayed.empty();
+      found.in_use |= record->aside() > 0;
     return machine_.seal(s.queue, s.if_empty, {found.in_use, found.held}, effects_);
   }
   queue::Outcome operator()(const queue::Part& p) {

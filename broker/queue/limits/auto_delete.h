@@ -1,6 +1,6 @@
 // AutoDelete: reports an auto-delete queue that has lost its consumers, again and again until it is
 // sealed or has a consumer. One deletion can fail: it may find no quorum, or the queue may still be
-// waiting for a session or have a delayed message. Owned by a Dispatcher; pure.
+// waiting for a session or have a delayed or prepared message. Owned by a Dispatcher; pure.
 #pragma once
 
 #include <map>

@@ -28,6 +28,30 @@ std::size_t record_memory_bytes(const QueueRecord& record) {
          record.message_keys->memory_bytes();
 }
 
+struct EndedKey {
+  QueueRecord* record;
+  Ordinal message;
+  DuplicateKey key;
+};
+
+// A transaction publishes before it settles, but what it publishes is no duplicate of a message
+// that it removes.
+std::vector<EndedKey> end_settled_keys(const TransactionWork& work, QueueTable& queues) {
+  std::vector<EndedKey> ended;
+  for (const StagedSettle& settle : work.settles) {
+    QueueRecord* record = queues.find(settle.queue);
+    if (record == nullptr || record->message_keys->empty() || goes_back(settle.kind)) continue;
+    for (const MessageId id : settle.messages) {
+      const std::optional<Message> message = record->messages.find(id);
+      const auto& keys = record->message_keys->listed();
+      if (!message || !keys.contains(message->ordinal)) continue;
+      ended.push_back({record, message->ordinal, keys.at(message->ordinal)});
+      record->end_key(message->ordinal);
+    }
+  }
+  return ended;
+}
+
 }  // namespace
 
 void Machine::on_new_term(Term term, EntryIndex) {
@@ -234,15 +258,19 @@ void Machine::mark(QueueId id, LevelNumber level, Ordinal below, Effects& effect
 
 Outcome Machine::transact(const TransactionStep& step, TransactionWork work, Effects& effects) {
   auto verdict = state_->transactions.apply(step, std::move(work), state_->now);
+  const std::vector<EndedKey> ended_keys = end_settled_keys(verdict.to_commit, state_->queues);
   const bool all_accepted = verdict.to_commit.publish(*this, state_->bodies, state_->now, effects);
   if (step.action == TransactionAction::decide && step.allows_partial && !all_accepted) {
     verdict.is_partial = true;
     state_->transactions.set_partial(step.id);
   }
-  if (verdict.is_partial)
+  if (verdict.is_partial) {
+    for (const EndedKey& ended : ended_keys)
+      ended.record->message_keys.edit().add(ended.message, ended.key);
     verdict.to_commit.requeue(*this, effects);
-  else
+  } else {
     verdict.to_commit.settle(*this, effects);
+  }
   for (const StagedPublish& publish : verdict.to_roll_back.publishes)
     for (const QueueId full : publish.full)
       state_->queues.note(full, Incident::refused);

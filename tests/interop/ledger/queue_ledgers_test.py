@@ -191,3 +191,24 @@ def test_a_ledger_survives_a_move_a_failover_and_a_restart(api, cluster, channel
     cluster.resume(leader)
     cluster.restart()
     expect_ledger(api, name, **counts)
+
+
+def test_a_transaction_replaces_a_job_with_one_of_the_same_key(api, connect, channel, name):
+    job = {"headers": {"x-deduplication-header": "job"}}
+    channel.queue_declare(name, durable=True, arguments={"x-message-deduplication": True})
+    publish(channel, name, **job)
+    worker = connect(2).channel()
+    worker.tx_select()
+    worker.basic_ack(take(worker, name))
+    publish(worker, name, 2, **job)
+    worker.tx_commit()
+    expect_ledger(api, name, received=2, acknowledged=1, present=1, duplicates=1)
+
+
+def test_an_unused_queue_waits_for_its_prepared_message(api, channel, name):
+    channel.queue_declare(name, durable=True, auto_delete=True)
+    tag = channel.basic_consume(name, lambda *_: None)
+    publish(channel, name, headers={"x-prepare-id": "order"})
+    channel.basic_cancel(tag)
+    channel.queue_declare(name, durable=True, auto_delete=True)
+    expect_ledger(api, name, received=1, present=1)
