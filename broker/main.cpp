@@ -20,6 +20,7 @@
 #include "broker/config/rabbitmq/rules.h"
 #include "broker/config/table.h"
 #include "broker/config/values.h"
+#include "broker/node/cluster_port.h"
 #include "broker/node/data_directory.h"
 #include "broker/node/image/image_start.h"
 #include "broker/node/logging/log_setup.h"
@@ -149,6 +150,7 @@ class PidFile {
 int check(const warren::config::CommandLine& line) {
   warren::runtime::log_set_level(warren::runtime::LogLevel::warning);
   auto usable = warren::check_certificate_files(line.settings);
+  if (usable) usable = warren::check_cluster_credential(line.settings);
   if (usable) usable = warren::check_static_shovels(line.settings);
   warren::runtime::log_flush();
   if (!usable) {

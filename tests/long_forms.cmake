@@ -25,8 +25,9 @@ foreach(path IN LISTS member_tests)
     list(APPEND with_a_release ${path})
   endif()
 endforeach()
-# Only these check what a cluster refuses below feature level 4.
-foreach(level 1 2 3)
+# Only these check what a cluster refuses below feature level 4. The first release has no cluster
+# secret, so it cannot share a cluster with this one.
+foreach(level 2 3)
   set(release SHARDS old-releases ENV WARREN_TEST_RELEASED_LEVEL=${level})
   warren_test(mixed_versions_level_${level} SCRIPT cluster/mixed_versions.py ${release})
   warren_test(members_level_${level} PYTEST ${with_a_release} ${release})

@@ -2,45 +2,81 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <memory>
 #include <string>
+#include <string_view>
 
+#include "broker/base/ids.h"
+#include "broker/catalog/level_6.h"
+#include "broker/config/host_name.h"
 #include "broker/config/tls_listeners.h"
+#include "broker/peers/grpc/credentials.h"
+#include "broker/peers/grpc/secret_auth.h"
 #include "broker/peers/tls/node_tls.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
+#include "raft/types.h"
+#include "storage/closed_store.h"
 
 namespace warren {
 
 namespace {
 
-// A data directory from a release without this rule has no mark, so its port stays open.
-Result<void> keep_on_loopback_if_unprotected(config::Settings& settings,
-                                             const DataDirectory& data_directory,
-                                             ClusterPortFacts facts) {
-  const config::ClusterSecurity& security = settings.cluster_security;
-  // No node on another machine could connect to such an address.
-  const std::string& host = settings.cluster_address.host;
-  const bool is_local_cluster = host == "localhost" || host == "127.0.0.1";
-  const bool opens = facts.has_secret || security.tls == "only" || security.listener_given ||
-                     (facts.knows_other_nodes && !is_local_cluster);
-  if (opens || facts.is_new)
-    if (auto marked = data_directory.set_loopback_only(!opens); !marked) return marked;
-  if (opens || !data_directory.is_loopback_only()) return {};
-  settings.cluster_listener.host = "127.0.0.1";
-  runtime::log_info("the cluster port listens only on {}: set cluster.secret before you add nodes",
-                    settings.cluster_listener.text());
-  return {};
+bool has_configured_secret(const config::Settings& settings) {
+  return !settings.cluster_secret.empty() || !settings.cluster_secret_file.empty();
 }
 
-// A new node has no plain connections to keep, so `only` applies to it at once. It also does if
-// TLS alone opens a port that was on loopback, because any host could join in the meantime.
+bool has_cluster_credential(const config::Settings& settings) {
+  return has_configured_secret(settings) || settings.cluster_security.tls == "only";
+}
+
+std::unexpected<Error> refuse_without_credential(std::string_view evidence) {
+  return fail(
+      ReplyCode::internal_error,
+      fmt::format(
+          "{}, but it has no cluster secret. Without one, any host could join the cluster and read "
+          "all data.\n"
+          "Create a secret with 'openssl rand -hex 32', and give all nodes the same one in "
+          "cluster.secret_file, cluster.secret or RABBITMQ_ERLANG_COOKIE.\n"
+          "If the other nodes are running without a secret, start this node with its previous "
+          "version, and follow 'Add a secret to a running cluster' in docs/production/network.md "
+          "before you upgrade. No data was changed.",
+          evidence));
+}
+
+bool names_other_nodes(const config::Settings& settings) {
+  return !settings.seeds.empty() || std::ranges::any_of(settings.nodes, [&](const auto& node) {
+    return node.second.name != settings.node_name;
+  });
+}
+
+// The settings of a node that others have joined need not name them. Every node has a replica of
+// the catalog.
+bool store_has_other_nodes(const std::string& data_dir) {
+  const std::string store = data_dir + "/store";
+  const auto version = storage::peek_store_version(store);
+  if (!version) return false;
+  // Earlier releases also let nodes of the same machine join a node with this mark.
+  if (*version >= catalog::level_6.value && DataDirectory(data_dir).is_loopback_only())
+    return false;
+  const auto members = storage::peek_configuration(store, raft::GroupId(catalog_group_id.value));
+  return members && members->voters.size() + members->learners.size() > 1;
+}
+
+void keep_on_loopback(config::Endpoint& listener) {
+  if (!config::is_loopback_host(listener.host)) listener.host = "127.0.0.1";
+  runtime::log_info("the cluster port listens only on {}: set cluster.secret before you add nodes",
+                    listener.text());
+}
+
+// A new node has no plain connections to keep, so `only` applies to it at once. It also does
+// without a secret, because any host could join in the meantime.
 Result<peers::TlsMode> initial_tls_mode(const std::string& setting,
                                         const DataDirectory& data_directory,
-                                        ClusterPortFacts facts) {
+                                        const ClusterPortFacts& facts) {
   using enum peers::TlsMode;
-  const bool applies_at_once =
-      facts.is_new || (!facts.has_secret && data_directory.is_loopback_only());
-  if (setting != "only" || applies_at_once)
+  if (setting != "only" || facts.is_new || facts.secret.empty())
     if (auto marked = data_directory.set_needs_tls(setting == "only"); !marked)
       return std::unexpected(marked.error());
   if (setting == "only") return data_directory.needs_tls() ? only : only_pending;
@@ -90,13 +126,13 @@ Result<void> check_separate_authorities(const tls::Material& nodes,
 
 Result<void> watch_node_certificate(const config::Settings& settings,
                                     tls::CertificateWatch& certificates,
-                                    const std::shared_ptr<peers::NodeTls>& node_tls,
-                                    ClusterPortFacts facts) {
+                                    const std::shared_ptr<peers::NodeTls>& node_tls) {
   if (node_tls->mode() == peers::TlsMode::off) return {};
   const config::ClusterSecurity& security = settings.cluster_security;
-  const auto apply = [&settings, node_tls, facts](const tls::Material& material) {
+  const auto apply = [&settings, node_tls](const tls::Material& material) {
     Result<void> checked = check_node_certificate(material, settings);
-    if (checked && !facts.has_secret) checked = check_separate_authorities(material, settings);
+    if (checked && !has_configured_secret(settings))
+      checked = check_separate_authorities(material, settings);
     if (checked) node_tls->set_material(material);
     return checked;
   };
@@ -112,26 +148,43 @@ Result<void> watch_node_certificate(const config::Settings& settings,
 Result<void> check_clients_authority(const config::Settings& settings,
                                      const config::TlsOptions& listener) {
   const config::ClusterSecurity& security = settings.cluster_security;
-  const bool has_secret = !settings.cluster_secret.empty() || !settings.cluster_secret_file.empty();
-  if (has_secret || (security.tls != "both" && security.tls != "only")) return {};
+  if (has_configured_secret(settings) || (security.tls != "both" && security.tls != "only"))
+    return {};
   // An unreadable file is reported with the node's certificate.
   const auto nodes = tls::read_material({.cacertfile = security.cacertfile});
   return nodes ? check_separate_from(*nodes, settings, listener) : Result<void>();
 }
 
-Result<std::shared_ptr<peers::NodeTls>> protect_cluster_port(config::Settings& settings,
-                                                             const DataDirectory& data_directory,
-                                                             tls::CertificateWatch& certificates,
-                                                             ClusterPortFacts facts) {
+Result<void> check_cluster_credential(const config::Settings& settings) {
+  if (has_cluster_credential(settings)) return {};
+  if (names_other_nodes(settings))
+    return refuse_without_credential("this node's settings name other nodes");
+  if (store_has_other_nodes(settings.data_dir))
+    return refuse_without_credential("this node is a member of a cluster with other nodes");
+  return {};
+}
+
+Result<peers::Badge> protect_cluster_port(config::Settings& settings,
+                                          const DataDirectory& data_directory,
+                                          tls::CertificateWatch& certificates,
+                                          const ClusterPortFacts& facts) {
+  const bool is_alone = !has_cluster_credential(settings);
+  if (is_alone && facts.has_seeds)
+    return refuse_without_credential("this node is joining a cluster");
   const auto mode = initial_tls_mode(settings.cluster_security.tls, data_directory, facts);
   if (!mode) return std::unexpected(mode.error());
   auto node_tls = std::make_shared<peers::NodeTls>(*mode);
-  if (auto watched = watch_node_certificate(settings, certificates, node_tls, facts); !watched)
+  if (auto watched = watch_node_certificate(settings, certificates, node_tls); !watched)
     return std::unexpected(watched.error());
   // This comes last, so that a start with unusable certificates does not remove the mark.
-  if (auto kept = keep_on_loopback_if_unprotected(settings, data_directory, facts); !kept)
-    return std::unexpected(kept.error());
-  return node_tls;
+  if (auto marked = data_directory.set_loopback_only(is_alone); !marked)
+    return std::unexpected(marked.error());
+  if (is_alone) keep_on_loopback(settings.cluster_listener);
+  // Only a certificate can stand in for the secret while the other members get it.
+  return peers::Badge{.address = {},
+                      .secret = is_alone ? peers::make_secret() : facts.secret,
+                      .closed = *mode != peers::TlsMode::only || data_directory.needs_secret(),
+                      .tls = node_tls};
 }
 
 }  // namespace warren

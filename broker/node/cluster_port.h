@@ -1,8 +1,8 @@
-// Decides at the start how the cluster port is protected: by TLS, by the secret, or by listening
-// only on loopback. Main thread.
+// Decides at the start how the cluster port is protected: by TLS, by the configured secret, or by
+// a secret that only this process knows, on loopback. Main thread.
 #pragma once
 
-#include <memory>
+#include <string>
 
 #include "broker/base/result.h"
 #include "broker/config/settings.h"
@@ -12,14 +12,18 @@
 namespace warren {
 
 namespace peers {
-class NodeTls;
+struct Badge;
 }
 
 struct ClusterPortFacts {
-  bool is_new = false;  // the store has never belonged to a cluster
-  bool has_secret = false;
-  bool knows_other_nodes = false;  // from the settings, or from join_cluster
+  bool is_new = false;     // the store has never belonged to a cluster
+  std::string secret;      // the configured one, or empty
+  bool has_seeds = false;  // from the settings, or from join_cluster
 };
+
+// Fails if the settings or the store name other nodes, and the node has neither a secret nor
+// `cluster.tls = only`. It changes no file, so the previous release can start again.
+Result<void> check_cluster_credential(const config::Settings& settings);
 
 // Fails if the clients of this TLS listener could join the cluster with their certificates. Reads
 // the files of both CAs.
@@ -27,10 +31,10 @@ Result<void> check_clients_authority(const config::Settings& settings,
                                      const config::TlsOptions& listener);
 
 // Loads the node's certificates, if any, and may change `settings.cluster_listener`. The settings
-// must outlive `certificates`.
-Result<std::shared_ptr<peers::NodeTls>> protect_cluster_port(config::Settings& settings,
-                                                             const DataDirectory& data_directory,
-                                                             tls::CertificateWatch& certificates,
-                                                             ClusterPortFacts facts);
+// must outlive `certificates`. The result lacks its address.
+Result<peers::Badge> protect_cluster_port(config::Settings& settings,
+                                          const DataDirectory& data_directory,
+                                          tls::CertificateWatch& certificates,
+                                          const ClusterPortFacts& facts);
 
 }  // namespace warren

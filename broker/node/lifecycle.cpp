@@ -89,7 +89,7 @@ NextAction Lifecycle::look() {
 }
 
 void Lifecycle::look_at_cluster_port() {
-  const std::string of_tls = tls_.look(), of_secret = secret_.look(tls_.requires_tls());
+  const std::string of_tls = tls_.look(), of_secret = secret_.look();
   const char* separator = of_tls.empty() || of_secret.empty() ? "" : ". ";
   with_.health.set_secret_alarm(of_tls + separator + of_secret);
 }
@@ -332,7 +332,7 @@ Result<void> Lifecycle::join(const std::string& address,
     return refuse(
         "no member of a cluster answers at " + address +
         ": check that this is the cluster port, and that both nodes have the same cluster.secret "
-        "and cluster.tls. A new node without a secret listens only on loopback");
+        "and cluster.tls. A node without a secret cannot join or be joined");
   if (next_action_ != NextAction::serves) return refuse(with_.node_status.waiting_for());
   if (reply->cluster_id() == belonging_.cluster_id) return {};
   const auto catalog = with_.node_status.catalog();

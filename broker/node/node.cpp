@@ -134,9 +134,8 @@ auto security_check_of(const config::Settings& settings, const cluster::NodeStat
                        const Health& health) {
   return [&settings, &status, &certificates, &health, &port = peers.credentials()] {
     return check_security({settings, status.catalog(), certificates.certificates(),
-                           port.guard().is_closed(), port.tls().mode() == peers::TlsMode::only,
-                           runtime::wall_ms_now(), health.plugins(),
-                           find_notices(settings, health.revocation_lists())});
+                           port.tls().mode() == peers::TlsMode::only, runtime::wall_ms_now(),
+                           health.plugins(), find_notices(settings, health.revocation_lists())});
   };
 }
 
@@ -235,16 +234,14 @@ Result<void> Node::take_name_of_store() {
 Result<void> Node::open_cluster_port(const cluster::MemberConfig& member,
                                      const cluster::LaneConfig& lanes, const std::string& secret) {
   const ClusterPortFacts facts{
-      .is_new = !identity_->used(),
-      .has_secret = !secret.empty(),
-      .knows_other_nodes = !settings_.nodes.empty() || !member.seeds.empty()};
-  const auto tls = protect_cluster_port(settings_, data_directory_, certificates_, facts);
-  if (!tls) return std::unexpected(tls.error());
+      .is_new = !identity_->used(), .secret = secret, .has_seeds = !member.seeds.empty()};
+  auto badge = protect_cluster_port(settings_, data_directory_, certificates_, facts);
+  if (!badge) return std::unexpected(badge.error());
+  badge->address = member.self.address;
   runtime::reclaim_port(settings_.cluster_listener.port);
-  auto listening =
-      peers::Peers::listen(settings_.cluster_listener.text(), *database_,
-                           [awaiting = lanes.awaiting] { return *awaiting > 0; },
-                           {member.self.address, secret, data_directory_.needs_secret(), *tls});
+  auto listening = peers::Peers::listen(
+      settings_.cluster_listener.text(), *database_,
+      [awaiting = lanes.awaiting] { return *awaiting > 0; }, *std::move(badge));
   if (!listening) return std::unexpected(listening.error());
   peers_ = *std::move(listening);
   return {};
@@ -391,6 +388,7 @@ Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
 Result<void> Node::start(const std::atomic<bool>& stopping) {
   runtime::log_info("node {} starts; data in {}", settings_.node_name, settings_.data_dir);
   tell_service_manager(ServiceState::starting, "opening " + settings_.data_dir);
+  if (auto checked = check_cluster_credential(settings_); !checked) return checked;
   const auto secret = read_secret(settings_);
   if (!secret) return std::unexpected(secret.error());
   if (auto loaded = tls_contexts_.load(settings_, certificates_); !loaded) return loaded;

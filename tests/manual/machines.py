@@ -152,7 +152,7 @@ class Machines:
     def __getitem__(self, number):
         return self.all[number]
 
-    def bootstrap(self, count, server=SERVER):
+    def bootstrap(self, count, server=SERVER, secret=SECRET):
         """A new cluster of the first machines. It replaces the previous one."""
         self.kill()
         for node in self.all.values():
@@ -163,7 +163,7 @@ class Machines:
                          f"{node.cluster_port}" for number, node in enumerate(nodes, 1)]
         for node in nodes:
             node.server = server
-            node.configure(*self.settings).start()
+            node.configure(*self.settings, secret=secret).start()
         for node in nodes:
             node.ready()
 

@@ -6,6 +6,8 @@ three_nodes_page.py has those for the setup.
 import shutil
 
 import network
+import pytest
+import released
 from steps import Run, Skip, block, on
 from three_nodes_page import TYPED_PASSWORD
 
@@ -13,7 +15,6 @@ UNAVAILABLE = 69
 
 
 def cluster_with_an_administrator(hosts):
-    hosts.aliases[" -g warren"] = ""  # the nodes run as the test's user
     hosts.bootstrap(3)
     on(1, "warrenctl add_user admin PASSWORD", "warrenctl set_user_tags admin administrator",
        "warrenctl set_permissions admin '.*' '.*' '.*'", "warrenctl delete_user guest")(hosts)
@@ -28,13 +29,13 @@ def write_the_firewall_rules(hosts):
     (hosts[1].root / "warren.nft").write_text(block("production/network.md", "text"))
 
 
-def remove_the_secret(hosts):
-    """As the page says, all nodes are stopped first."""
-    nodes = [hosts[number].stop() for number in (1, 2, 3)]
-    for node in nodes:
-        node.configure(*hosts.settings, secret="").start()
-    for node in nodes:
-        assert "cluster.secret" in node.ready().ctl("status")
+def a_released_cluster_without_a_secret(hosts):
+    hosts.aliases[" -g warren"] = ""  # the nodes run as the test's user
+    try:
+        hosts.bootstrap(3, server=released.server(), secret="")
+    except released.HistoryIsMissing as missing:
+        pytest.skip(str(missing))
+    assert "cluster.secret" in hosts[1].ctl("status")
 
 
 def add_the_secret(number):
@@ -80,9 +81,10 @@ PAGES = {
         write_the_firewall_rules,
         # The rules are loaded into an empty network namespace, which checks only their syntax.
         Skip("nft", reason) if (reason := network.missing()) else Run(1, "nft"),
-        remove_the_secret,
+        a_released_cluster_without_a_secret,
         Run(1, "/dev/urandom"),
         copy_the_secret,
+        on(1, "mkdir /etc/warren/conf.d"),
         Run(1, "install -m"),
         Run(1, "tee"),
         Run(1, "service warren restart"),
@@ -90,5 +92,7 @@ PAGES = {
         add_the_secret(2),
         add_the_secret(3),
         Run(1, "status", eventually=True),
+        *(on(number, "apt install ./warren-*.deb", "warrenctl await_startup")
+          for number in (1, 2, 3)),
     ],
 }

@@ -27,7 +27,9 @@ PAGES |= backup_page.PAGES | three_nodes_page.PAGES | federation_page.PAGES
 # longest sequences come first.
 SEQUENCES = {
     "migrate": [*migrate_pages.PAGES],
-    "set-up-and-monitor": [*production_pages.PAGES, *monitor_pages.PAGES],
+    "set-up-and-monitor": [page for page in (*production_pages.PAGES, *monitor_pages.PAGES)
+                           if page != "production/network.md"],
+    "network": ["production/network.md"],
     "backup": [*backup_page.PAGES],
     "three-nodes": [*three_nodes_page.PAGES],
     "federation": [*federation_page.PAGES],

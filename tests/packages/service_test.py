@@ -13,6 +13,7 @@ SETTINGS = "/etc/warren/conf.d/test.conf"
 TWO_FOUNDERS = """
 node.name = one@127.0.0.1
 warren.shutdown_timeout_ms = 1000
+cluster.secret = what the two nodes share
 cluster_formation.classic_config.nodes.1 = one@127.0.0.1:25672
 cluster_formation.classic_config.nodes.2 = two@127.0.0.1:25673
 """

@@ -17,13 +17,6 @@ Assign endpoint_into(Endpoint S::* field, std::uint16_t default_port) {
   };
 }
 
-Assign chosen_listener(Assign assign) {
-  return [assign = std::move(assign)](S& s, Text part, Text value) {
-    s.cluster_security.listener_given = true;
-    return assign(s, part, value);
-  };
-}
-
 Assign cluster_tls_text(std::string ClusterSecurity::* where) {
   return [where](S& s, Text, Text value) {
     s.cluster_security.*where = value;
@@ -91,9 +84,9 @@ std::string assign_backend(S& s, Text, Text value) {
 
 Rows cluster_rows() {
   return {
-      {"cluster.listener", Unit::port, chosen_listener(endpoint_into(&S::cluster_listener, 0)),
+      {"cluster.listener", Unit::port, Assign(endpoint_into(&S::cluster_listener, 0)),
        "The address and port on which the node listens for other nodes (gRPC). The port must not "
-       "be 0. If unset, a new single node listens only on 127.0.0.1 until it has a cluster secret",
+       "be 0. Without a cluster secret or cluster.tls = only, the node listens only on loopback",
        0, any, "", "0.0.0.0:25672"},
       {"cluster.address", Unit::port, Assign(endpoint_into(&S::cluster_address, 25672)),
        "The host:port that other nodes use to reach this node. If unset, the host comes from "
@@ -106,9 +99,8 @@ Rows cluster_rows() {
        "The port of cluster.listener. It is also assumed for initial nodes that are listed without "
        "a port",
        0, any, "", "25672"},
-      {"distribution.listener.interface", Unit::text,
-       chosen_listener(host_into(&S::cluster_listener)), "The address of cluster.listener", 0, any,
-       "", "0.0.0.0"},
+      {"distribution.listener.interface", Unit::text, Assign(host_into(&S::cluster_listener)),
+       "The address of cluster.listener", 0, any, "", "0.0.0.0"},
       {"cluster.tls", Unit::choice, Assign(assign_cluster_tls),
        "Mutual TLS between nodes. With both, the node prefers TLS and also accepts plain "
        "connections. With only, it refuses plain connections; in an existing cluster this takes "
@@ -171,7 +163,8 @@ Rows member_rows() {
   return {
       {"cluster.secret", Unit::text, &S::cluster_secret,
        "The secret with which nodes authenticate each other. It must be the same on all nodes and "
-       "have at least 16 characters. Once all members have it, nodes without it are refused"},
+       "have at least 16 characters. A node with peers does not start without it, unless "
+       "cluster.tls is only"},
       {"cluster.secret_file", Unit::text, &S::cluster_secret_file,
        "A file that contains the cluster secret. It is read if cluster.secret is unset"},
       {"warren.zone", Unit::text, &S::zone,

@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t shortest_secret = 16;
 
 constexpr std::string_view awaits_peers =
-    "The cluster port accepts unauthenticated connections until these nodes have connected with "
+    "The cluster port accepts a member's certificate alone until these nodes have connected with "
     "the same cluster.secret";
 constexpr std::chrono::seconds time_for_peers_to_connect{2};
 }  // namespace
@@ -46,15 +46,11 @@ Result<std::string> read_secret(const config::Settings& settings) {
                   settings.cluster_secret.empty() ? path : "cluster.secret", shortest_secret));
 }
 
-std::string SecretWatch::close_or_explain(bool requires_tls) {
+std::string SecretWatch::close_or_explain() {
   if (secret_auth_.is_refused())
-    return "cluster.secret differs: another node refuses connections from this node. Give all "
+    return "cluster.secret differs: another node has a different one, or none. Give all "
            "nodes the same cluster.secret";
-  if (!secret_auth_.has_secret() && (is_loopback_only_ || requires_tls)) return {};
-  if (!secret_auth_.has_secret())
-    return "No cluster.secret is set: anyone who reaches the cluster port can join and read all "
-           "data";
-  if (secret_auth_.is_closed() || !status_.serving) return {};
+  if (!secret_auth_.has_secret() || secret_auth_.is_closed() || !status_.serving) return {};
   const auto catalog = status_.catalog();
   std::vector<NodeId> others;
   catalog->for_each_node([&](const catalog::NodeInfo& node) {
@@ -64,9 +60,6 @@ std::string SecretWatch::close_or_explain(bool requires_tls) {
   for (const NodeId node : secret_auth_.set_members(std::move(others)))
     lacking.push_back(catalog->node(node)->name);
   if (!lacking.empty()) return fmt::format("{}: {}", awaits_peers, fmt::join(lacking, ", "));
-  if (!catalog->allows(catalog::layout_level))
-    return "cluster.secret is not enforced yet, because a node may still be downgraded to a "
-           "version without it. Run 'warrenctl enable_feature_flag all' to enforce it";
   secret_auth_.close();
   return {};
 }
@@ -79,12 +72,15 @@ bool SecretWatch::is_too_early_to_log(std::string_view problem) {
   return now - *awaits_peers_since_ < time_for_peers_to_connect;
 }
 
-std::string SecretWatch::look(bool requires_tls) {
-  std::string problem = close_or_explain(requires_tls);
+std::string SecretWatch::look() {
+  if (is_loopback_only_) return {};
+  std::string problem = close_or_explain();
   if (!is_too_early_to_log(problem) && std::exchange(logged_, problem) != problem &&
       !problem.empty())
     runtime::log_warning("{}", problem);
-  if (const bool closed = secret_auth_.is_closed();
+  // A node that cannot serve may be the only one with the secret. After a rollback, the mark would
+  // keep it apart from the others.
+  if (const bool closed = secret_auth_.is_closed() && (kept_ || status_.serving);
       closed != kept_ && data_directory_.set_needs_secret(closed)) {
     kept_ = closed;
     if (closed) runtime::log_info("cluster.secret is now enforced: nodes without it are refused");

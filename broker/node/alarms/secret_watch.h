@@ -1,5 +1,6 @@
-// SecretWatch: decides when the cluster port starts to require the secret permanently, and until
-// then reports what is missing (peers/grpc/secret_auth.h). Owned by Lifecycle; main thread.
+// SecretWatch: reports a secret that differs. It also decides when a cluster port that requires
+// certificates starts to require the secret too, and until then reports which nodes lack it
+// (peers/grpc/secret_auth.h). Owned by Lifecycle; main thread.
 #pragma once
 
 #include <optional>
@@ -31,17 +32,17 @@ class SecretWatch {
         kept_(data_directory.needs_secret()) {}
 
   // Returns the alarm's text, or an empty string if there is none. Logs a new alarm.
-  std::string look(bool requires_tls);
+  std::string look();
 
  private:
-  std::string close_or_explain(bool requires_tls);
+  std::string close_or_explain();
   bool is_too_early_to_log(std::string_view problem);
 
   peers::SecretAuth& secret_auth_;
   const cluster::NodeStatus& status_;
   const DataDirectory& data_directory_;
-  const bool is_loopback_only_;
-  bool kept_;  // the value recorded in the data directory
+  const bool is_loopback_only_;  // the node has made its own secret
+  bool kept_;                    // the value recorded in the data directory
   std::string logged_;
   std::optional<BootTime> awaits_peers_since_;
 };

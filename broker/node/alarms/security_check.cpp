@@ -47,12 +47,6 @@ void check_cluster_port(const SecurityFacts& facts, Findings& findings) {
   const config::Endpoint& at = facts.settings.cluster_listener;
   if (facts.requires_tls) return;
   const bool is_local = config::is_loopback_host(at.host);
-  if (!facts.requires_secret)
-    findings.push_back({"no_cluster_secret",
-                        fmt::format("Any {} can join the cluster on {} and read all data",
-                                    is_local ? "user of the machine" : "host", at.text()),
-                        "Give all nodes the same cluster.secret_file. If they have one, 'warrenctl "
-                        "status' says why it is not enforced"});
   if (facts.settings.cluster_security.tls == "only")
     findings.push_back(
         {"plain_cluster",

@@ -18,8 +18,7 @@ struct SecurityFacts {
   const config::Settings& settings;
   std::shared_ptr<const catalog::Snapshot> catalog;  // may be null
   std::vector<tls::WatchedCertificate> certificates;
-  // The protection of the cluster port, which may be weaker than the settings ask for.
-  bool requires_secret = false, requires_tls = false;
+  bool requires_tls = false;  // on the cluster port, which may lag behind the settings
   std::uint64_t wall_ms = 0;
   std::vector<const config::Plugin*> plugins;  // the enabled ones
   std::vector<inspect::NodeNotice> notices;

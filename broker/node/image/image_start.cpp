@@ -81,10 +81,11 @@ Result<void> prepare_image_start(const config::Settings& settings) {
             "changed.",
             image.rabbitmq_data, settings.data_dir));
   if (image.is_first_start && lacks_mounted_cookie(settings))
-    return fail(ReplyCode::internal_error,
-                fmt::format("user {} cannot read {}, so any host could join this cluster. Make the "
-                            "file readable, or set RABBITMQ_ERLANG_COOKIE on all nodes",
-                            ::getuid(), erlang_cookie_file));
+    return fail(
+        ReplyCode::internal_error,
+        fmt::format("user {} cannot read {}, and this cluster has no other secret. Make the "
+                    "file readable, or set RABBITMQ_ERLANG_COOKIE on all nodes",
+                    ::getuid(), erlang_cookie_file));
   return make_data_dir_usable(settings.data_dir);
 }
 

@@ -22,6 +22,7 @@ constexpr char nonce_key[] = "warren-nonce";
 constexpr char closed_key[] = "warren-closed";
 constexpr char signature_key[] = "warren-signature";
 constexpr std::string_view challenge_prefix = "challenge ";
+constexpr std::chrono::seconds refusal_lifetime{3};
 
 std::string random_text() {
   std::array<unsigned char, 16> bytes{};
@@ -66,6 +67,10 @@ bool are_equal(std::string_view a, std::string_view b) {
 
 }  // namespace
 
+std::string make_secret() {
+  return random_text();
+}
+
 SecretAuth::SecretAuth(std::string secret, bool closed)
     : secret_(std::move(secret)), challenge_key_(random_text()), closed_(closed && has_secret()) {}
 
@@ -104,16 +109,19 @@ Metadata SecretAuth::sign(std::string_view method, Metadata metadata,
   return metadata;
 }
 
-bool SecretAuth::believes(const Metadata& sent, const grpc::ClientContext& answered) const {
-  return !closed_ || are_equal(value_of(answered.GetServerInitialMetadata(), signature_key),
-                               signature("listener", sent));
+bool SecretAuth::believes(const Metadata& sent, const grpc::ClientContext& answered) {
+  if (!closed_ || are_equal(value_of(answered.GetServerInitialMetadata(), signature_key),
+                            signature("listener", sent)))
+    return true;
+  refused_until_ = Clock::now() + refusal_lifetime;
+  return false;
 }
 
 bool SecretAuth::on_end(const grpc::Status& status, Challenge& challenge) {
   if (status.error_code() != grpc::StatusCode::UNAUTHENTICATED) return false;
   const std::string text = status.error_message();
   if (!text.starts_with(challenge_prefix)) {
-    refused_until_ = Clock::now() + std::chrono::seconds(3);
+    refused_until_ = Clock::now() + refusal_lifetime;
     return false;
   }
   std::uint64_t given = 0;

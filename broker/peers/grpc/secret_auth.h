@@ -28,23 +28,26 @@ using Challenge = std::atomic<std::uint64_t>;
 inline constexpr char wrong_secret[] =
     "the caller's cluster.secret is missing or differs: give all nodes the same one";
 
+std::string make_secret();  // random
+
 class SecretAuth {
  public:
   // An empty `secret` means that there is none. `closed`: start as if close() had been called.
+  // Only a port that requires certificates may lack a secret, or start open.
   SecretAuth(std::string secret, bool closed);
 
   bool has_secret() const { return !secret_.empty(); }
   // Returns the other members that have not proven that they have the secret. While there are none,
-  // a caller without the secret must be a member: one that was downgraded to the released version.
+  // a caller without the secret must be a member that has been restarted without it.
   std::vector<NodeId> set_members(std::vector<NodeId> others);
   // From this call on, every call needs the secret, on this node and on each node that it calls.
   void close() { closed_ = has_secret(); }
   bool is_closed() const { return closed_; }
-  bool is_refused() const;  // by another node, within the last few seconds
+  bool is_refused() const;  // by another node, or the reverse, in the last few seconds
 
   // The caller's side.
   Metadata sign(std::string_view method, Metadata metadata, const Challenge& challenge) const;
-  bool believes(const Metadata& sent, const grpc::ClientContext& answered) const;
+  bool believes(const Metadata& sent, const grpc::ClientContext& answered);
   // Returns true if the call only fetched the challenge and must be repeated.
   bool on_end(const grpc::Status& status, Challenge& challenge);
 

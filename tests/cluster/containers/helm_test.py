@@ -271,7 +271,9 @@ def effective_settings(objects: Json, folder: Path, **variables: str) -> str:
         "/etc/warren-zone", f"{folder}/zone"))
     return subprocess.check_output(
         [tools.BUILD / "broker/warren-server", "--check", "--config", config], text=True,
-        env={"WARREN_NODE_NAME": "warren@warren-0.warren-nodes", **variables})
+        env={"WARREN_NODE_NAME": "warren@warren-0.warren-nodes",
+             "WARREN_CLUSTER_SECRET_FILE": "/run/warren/secret",  # as the image's entry point does
+             **variables})
 
 
 def test_the_node_gets_the_zone_from_the_label_of_its_pod(render: Render, tmp_path: Path) -> None:

@@ -28,6 +28,7 @@ class Node:
         self.address = f"{peers_host}:{self.port + 20000}"
         self.data = folder / f"w{number}"
         self.listener = f"cluster.listener = {self.address}"
+        self.secret = SECRET
         self.reactors = REACTORS
         self.common = []  # settings for every start
         self.settings, self.process = (), None
@@ -42,7 +43,7 @@ class Node:
             f"warren.reactors = {self.reactors}",
             f"management.tcp.port = {self.port + 10000}", self.listener,
             "vm_memory_high_watermark.absolute = 4G" if SANITIZED else "",
-            "test.placement = true", *self.common, *self.settings]))
+            self.secret, "test.placement = true", *self.common, *self.settings]))
         with self.data.with_suffix(".log").open("a") as log:
             self.process = subprocess.Popen([*self.within, server, "--config", config],
                                             stdout=log, stderr=log)

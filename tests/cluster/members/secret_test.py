@@ -1,10 +1,10 @@
 """Only nodes that belong come in; and what a cluster of the released program can do."""
 
-import datetime
+import subprocess
 
 import pytest
 import released
-from fleet import SECRET, wait_until
+from fleet import SECRET, SERVER, wait_until
 
 
 def released_server():
@@ -18,36 +18,82 @@ def alarms(node):
     return " ".join(node.rows("status")["alarms"])
 
 
-def last_logged(node, words):
-    node.says(words)
-    line = [line for line in node.log().splitlines() if words in line][-1]
-    return datetime.datetime.fromisoformat(line.partition(" [")[0]).timestamp()
+def without_secret(*nodes):
+    for node in nodes:
+        node.secret = ""
 
 
-def test_a_running_cluster_gets_its_secret_and_refuses_strangers(fleet, tmp_path):
-    one, two, three = fleet.start(3)
-    one.fill()
-    one.says("No cluster.secret is set")
-    assert "No cluster.secret is set" in one.ctl("status")
+def files_of(node):
+    return {path: (path.stat().st_size, path.stat().st_mtime_ns) for path in node.data.rglob("*")}
+
+
+def expect_refusal(node, *settings):
+    """Neither --check nor a start accepts the node, and neither changes a file."""
+    before = files_of(node.kill())
+    assert node.start(*settings).process.wait(60) == 1
+    checked = subprocess.run([*node.process.args, "--check"], capture_output=True, text=True,
+                             timeout=60, check=False)
+    assert checked.returncode == 1
+    for said in (node.log(), checked.stderr):
+        assert "'Add a secret to a running cluster' in docs/production/network.md" in said
+    assert files_of(node) == before
+
+
+def test_a_node_with_peers_needs_a_secret(fleet):
+    one, two = fleet.nodes[:2]
+    without_secret(one, two)
+    expect_refusal(one, *fleet.founders(2))
+    expect_refusal(two, f"cluster.join = {one.address}")
+
+
+def test_a_node_can_be_joined_only_while_it_has_a_configured_secret(fleet, tmp_path):
+    one, two = fleet.nodes[:2]
+    without_secret(one)
+    one.start().ready().fill()
+    two.start(f"cluster.join = {one.address}").says("Give all nodes the same cluster.secret")
+    assert len(one.rows("list_members")) == 1 and not alarms(one)
     saved = tmp_path / "secret"
     saved.write_bytes(b"\xef\xbb\xbf" + SECRET.partition("= ")[2].encode() + b"\r\n")
-    one.kill().start(SECRET).ready()
-    # In a normal start the others connect within moments, so the log warns later than the alarm.
-    assert last_logged(one, "accepts unauthenticated") - last_logged(one, "starts; data in") >= 2
-    two.kill().start(f"cluster.secret_file = {saved}").ready()
-    wait_until(lambda: alarms(one).endswith(f": {three.name}"), what="the last node to be named")
-    three.kill().start(SECRET).ready()
-    for node in (one, two, three):
-        node.says("nodes without it are refused")
-    three.kill()
-    assert not alarms(one.kill().start().ready())  # it remembers, though a member is away
+    one.kill().start(f"cluster.secret_file = {saved}").ready()
+    assert two.ready().has_all()
+    expect_refusal(one, "# only the store names the other node")
 
-    seed = f"cluster.join = {one.address}"
-    for node in (fleet.nodes[3].start(seed), fleet.nodes[4].start(seed, SECRET + " not"),
-                 three.start(seed)):
-        node.says("Give all nodes the same cluster.secret")
-        node.ctl("-t", 0.3, "await_startup", code=69)
-    assert len(one.rows("list_members")) == 3 and one.has_all()
+
+def test_a_member_that_is_down_does_not_leave_the_cluster_open(fleet):
+    one, _, three = fleet.start(3)
+    three.kill()
+    one.wipe().start()
+    stranger = fleet.nodes[3].start(f"cluster.join = {one.address}", SECRET + " not")
+    stranger.says("Give all nodes the same cluster.secret")
+    three.start()
+    assert len(one.ready().rows("list_members")) == 3
+
+
+def test_a_released_cluster_gets_its_secret_before_the_upgrade(fleet):
+    old, nodes = released_server(), fleet.nodes[:3]
+    one, two, three = nodes
+    without_secret(*nodes)
+    one.start(server=old).ready()
+    for node in (two, three):
+        node.start(f"cluster.join = {one.address}", server=old).ready()
+    one.at_rest(3)
+    one.fill()
+    for node in (one, two):  # the first one's settings name no other node
+        expect_refusal(node)
+        node.start(server=old).ready()
+
+    # With the secret alone, the new version waits for the others, and can still be rolled back.
+    one.secret = SECRET
+    one.kill().start().says("cluster.secret differs")
+    one.ctl("-t", 0.3, "await_startup", code=69)
+    assert two.has_all()
+
+    for server in (old, SERVER):
+        for node in nodes:
+            node.secret = SECRET
+            assert node.kill().start(server=server).ready().has_all()
+        for node in nodes:
+            wait_until(lambda node=node: not alarms(node), what="the secret to be enforced")
 
 
 @pytest.mark.parametrize("setting, words", [
@@ -55,6 +101,7 @@ def test_a_running_cluster_gets_its_secret_and_refuses_strangers(fleet, tmp_path
     ("cluster.secret_file = /dev/null", "fewer than 16"),
     ("cluster.secret_file = /no/such/file", "cannot read")])
 def test_a_bad_secret_stops_the_start(fleet, setting, words):
+    without_secret(fleet.nodes[0])
     node = fleet.nodes[0].start(setting)
     assert node.process.wait(20) == 1 and words in node.log()
 

@@ -36,6 +36,23 @@ def test_a_node_needs_a_certificate_from_the_ca_and_the_secret(fleet, ca, tmp_pa
     assert "opens the key" not in good.ctl("environment") + good.log()
 
 
+def test_a_cluster_with_certificates_gets_a_secret_node_by_node(fleet, ca):
+    settings = [*fleet.founders(2), *tls(ca.issue("node"))]
+    one, two = (node.start(*settings) for node in fleet.nodes[:2])
+    await_tls([one.ready(), two.ready()])
+    one.kill().start(*settings, SECRET).ready()
+    wait_until(lambda: alarms(one).endswith(f": {two.name}"), what="the last node to be named")
+    two.kill().start(*settings, SECRET).ready()
+    for node in (one, two):
+        node.says("nodes without it are refused")
+    assert not alarms(one)
+
+
+def test_optional_tls_does_not_replace_the_secret(fleet, ca):
+    node = fleet.nodes[0].start(*fleet.founders(2), *tls(ca.issue("node"), "both"))
+    expect_no_start(node, "it has no cluster secret")
+
+
 def test_an_empty_node_that_requires_tls_says_how_to_join_plain_nodes(fleet, ca):
     plain, new = fleet.nodes[:2]
     plain.start(SECRET).ready()

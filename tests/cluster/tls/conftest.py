@@ -10,6 +10,7 @@ def fleet(tmp_path):
     with Fleet(tmp_path) as nodes:
         for node in nodes.nodes:
             node.common = ["warren.queue_groups = 2"]
+            node.secret = ""  # a certificate is enough
         yield nodes
     print(nodes.logs())
     for node in nodes.nodes:

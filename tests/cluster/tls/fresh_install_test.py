@@ -44,44 +44,28 @@ def test_a_failed_attempt_at_tls_does_not_open_the_port(node, ca):
     assert not is_open(node.start("cluster.tls = off"))
 
 
-def test_a_new_node_can_join_an_existing_cluster_that_has_no_secret(node, fleet):
-    member = fleet.nodes[1].start()
+def test_a_listener_setting_does_not_open_the_port(node):
+    assert not is_open(node.start(f"cluster.listener = 0.0.0.0:{node.port + 20000}"))
+
+
+def test_a_list_of_only_this_node_needs_no_secret(node, fleet):
     node.name = "w1@127.0.0.2"
-    assert not is_open(node.start())
-    node.ctl("stop_app")
-    node.ctl("reset")
-    node.ctl("join_cluster", member.ready().address)
-    node.ctl("start_app")
-    member.at_rest(2)
-    assert is_open(node.kill().start())
-    assert "No cluster.secret is set" in alarms(node)
+    assert not is_open(node.start(*fleet.founders(1))) and not alarms(node)
 
 
 def test_a_node_that_cannot_join_a_closed_one_says_why(node, fleet):
     node.start().ready()
-    other = fleet.nodes[1].start(f"cluster.join = 127.0.0.2:{node.port + 20000}")
+    other = fleet.nodes[1].start(f"cluster.join = 127.0.0.2:{node.port + 20000}", SECRET)
     other.says("without a secret listens only on loopback")
 
 
-def test_a_new_cluster_with_loopback_addresses_stays_on_loopback(node, fleet):
-    fleet.start(2, founders=2)
-    assert not is_open(node) and not alarms(node)
-
-
-def test_a_configured_cluster_without_a_secret_is_open_with_the_alarm(node, fleet):
-    node.name = "w1@127.0.0.2"
-    assert is_open(node.start(*fleet.founders(1)))
-    assert "No cluster.secret is set" in alarms(node)
-
-
-def test_an_upgraded_node_listens_as_before_and_has_the_alarm_if_it_is_open(node):
+def test_an_upgraded_single_node_closes_its_port(node):
     try:
-        was_open = is_open(node.start(server=released.server()))
+        old = released.server()
     except released.HistoryIsMissing as missing:
         pytest.skip(str(missing))
-    assert was_open == (released.LEVEL < 3)
-    assert is_open(node.kill().start()) == was_open
-    assert ("No cluster.secret is set" in alarms(node)) == was_open
+    assert is_open(node.start(f"cluster.listener = 0.0.0.0:{node.port + 20000}", server=old))
+    assert not is_open(node.kill().start()) and not alarms(node)
 
 
 def test_the_packaged_configuration_file_is_the_released_one():

@@ -88,7 +88,7 @@ def test_a_released_cluster_switches_node_by_node_under_load(fleet, ca):
 def test_both_falls_back_and_moves_to_tls_when_the_files_are_repaired(fleet, ca, tmp_path):
     one, two, three = fleet.nodes[:3]
     good, foreign = ca.issue("good"), Authority(tmp_path / "other", "other").issue("foreign")
-    common = [*fleet.founders(3), *SOON_DEAD]
+    common = [*fleet.founders(3), SECRET, *SOON_DEAD]
     one.start(*common, *tls(good, "both"))
     two.start(*common, *tls(foreign, "both"))
     three.start(*common).ready()

@@ -251,7 +251,7 @@ def test_every_secret_can_come_from_a_file(tmp_path: pathlib.Path, source: str) 
     with Node(PORT, settings=settings, environment=environment) as started:
         started.wait(password=SECRET.encode())
         connect(PORT, "seeded", SECRET).close()
-        wait_until(lambda: "no_cluster_secret" not in ctl(started, "security_check", code=None))
+        wait_until(lambda: "cluster.secret is now enforced" in started.log.read_text())
 
 
 def test_the_tools_take_a_password_from_a_file(node: Node, tmp_path: pathlib.Path) -> None:

@@ -392,9 +392,10 @@ def test_a_node_that_hangs_times_out(node: Node) -> None:
 
 
 def test_reset_and_join() -> None:
-    hasty = {"warren.shutdown_timeout_ms": 1000}  # each would wait for the other to be back
-    with (Node(PORT + 3, settings={"node.name": "one@127.0.0.1", **hasty}) as one,
-          Node(PORT + 6, settings={"node.name": "two@127.0.0.1", **hasty}) as two):
+    shared = {"cluster.secret": "what the two nodes share",
+              "warren.shutdown_timeout_ms": 1000}  # each would wait for the other to be back
+    with (Node(PORT + 3, settings={"node.name": "one@127.0.0.1", **shared}) as one,
+          Node(PORT + 6, settings={"node.name": "two@127.0.0.1", **shared}) as two):
         for each, queue in ((one, "kept"), (two, "lost")):
             run(each, "rabbitmqctl wait --pid 1 -t 60")
             fill(connect(each), queue, 1)
