@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "broker/config/plugins/kafka/kafka_plugin.h"
 #include "broker/config/tls_listeners.h"
 
 namespace warren::config {
@@ -42,6 +43,18 @@ std::string stray_advertised_listener(const PluginListeners& listeners, const Pl
   return {};
 }
 
+// The clients of the listener that was meant would reach kafka.vhost instead.
+std::string stray_listener_vhost(const Settings& settings) {
+  const PluginListeners& listeners = settings.plugins[kafka_plugin];
+  for (const auto& [name, vhost] : settings.kafka_listener_vhosts)
+    if (!listeners.tcp.contains(name) && !listeners.tls.contains(name))
+      return fmt::format(
+          "kafka.listener_vhosts.{0} is set, but there is no such listener: correct the name, or "
+          "set kafka.listeners.tcp.{0}",
+          name);
+  return {};
+}
+
 void report_plugin_problem(const Settings& settings, const Plugin& plugin, Report& report) {
   const PluginListeners& listeners = settings.plugins[plugin];
   const std::string problem = plugin_problem(settings, plugin);
@@ -76,6 +89,8 @@ std::string plugin_problem(const Settings& settings, const Plugin& plugin) {
   if (std::string stray = stray_advertised_listener(settings.plugins[plugin], plugin);
       !stray.empty())
     return stray;
+  if (&plugin == &kafka_plugin)
+    if (std::string stray = stray_listener_vhost(settings); !stray.empty()) return stray;
   if (!settings.plugins[plugin].proxy_protocol || !settings.tls.trusted_proxies.empty()) return {};
   return plugin.key(no_trusted_proxies);
 }

@@ -58,6 +58,12 @@ constexpr Rule keys[] = {
     refused("default_permissions",
             "three patterns are needed: set default_permissions.configure, .write and .read",
             ".* ^.*$ .*,.*,.*"),
+    refused("{,rabbitmq_}amqp1_0.default_user",
+            "AMQP 1.0 clients without a login would still become anonymous_login_user. Set that "
+            "key instead, to a user or to none",
+            "guest"),
+    refused("{,mqtt.,stomp.,stream.}tcp_listen_options.{ip,ifaddr,bind_to_device}",
+            "the port would be open on other addresses too. Write the address in each listener"),
     refused("management.restrictions.*.disabled",
             "Warren cannot enforce this restriction. Allow only trusted machines to reach the port "
             "(management.tcp.ip), and remove this setting",
@@ -169,8 +175,8 @@ constexpr Rule keys[] = {
     applied("management.listener.port", "this is an older name of that setting",
             "management.tcp.port"),
     applied("management.listener.ip", "this is an older name of that setting", "management.tcp.ip"),
-    ignored("{management,prometheus}.tcp.{compress,*_timeout,max_*} management.listener.server.* "
-            "management.http.max_body_size",
+    ignored("{management,prometheus}.tcp.{compress,*_timeout,max_*} management.http.max_body_size "
+            "management.listener.{server.*,cowboy_opts.*,backlog,max_*,num_acceptors}",
             "Warren's HTTP server has fixed limits, and does not compress responses"),
     ignored("management.{cors,hsts,headers}.*", "Warren does not send this response header"),
     ignored("management.require_auth_for_api_reference",
@@ -217,13 +223,21 @@ constexpr Rule keys[] = {
     ignored("{,web_}{mqtt,stomp}.num_acceptors.tcp {mqtt,stomp}.tcp_listen_options{,.*} "
             "web_{mqtt,stomp}.use_file_handle_cache",
             "Warren's MQTT and STOMP do not have this setting"),
+    refused("web_{mqtt,stomp}.allow_origins",
+            "pages of any origin could connect. Write each origin as allow_origins.N", "none"),
+    ignored("web_{mqtt,stomp}.hsts.policy", "Warren does not send this response header"),
+    ignored("stomp.max_frame_size_unauthenticated",
+            "initial_frame_max limits a frame before the login"),
     unknown_keys("{,web_}{mqtt,stomp}.*", "there is no such setting"),
 
     // The stream protocol.
     ignored("stream.{initial_credits,credits_required_for_unblocking}",
             "Warren limits the unconfirmed bytes of all publishers together"),
     ignored("stream.tcp_listen_options.{nodelay,keepalive}", "it is always on", "true"),
-    ignored("stream.*", "Warren's streams and its stream protocol do not have this setting"),
+    ignored("stream.{num_acceptors.tcp,tcp_listen_options,tcp_listen_options.*,replication.*,"
+            "read_ahead*,max_*}",
+            "Warren's streams and its stream protocol do not have this setting"),
+    unknown_keys("{stream,kafka}.*", "there is no such setting"),
 
     // Features that Warren does not have.
     ignored("amqp1_0.*", amqp10_built_in),

@@ -7,6 +7,9 @@ namespace {
 
 using namespace rule_rows;
 
+constexpr Text absent_part =
+    "it tunes a part of RabbitMQ or of the Erlang VM that Warren does not have";
+
 constexpr Rule erlang[] = {
     applied("-setcookie", "it is treated like RABBITMQ_ERLANG_COOKIE"),
     refused("-proto_dist osiris.replication_transport", no_tls, "inet_tcp inet6_tcp tcp"),
@@ -21,7 +24,9 @@ constexpr Rule erlang[] = {
             "RABBITMQ_CONFIG_FILE or RABBITMQ_NODENAME instead"),
     refused("rabbitmq_shovel.shovels*", "each static shovel must be written as {name, [settings]}"),
     ignored("rabbitmq_amqp1_0.*", amqp10_built_in),
-    ignored("*", "it tunes a part of RabbitMQ or of the Erlang VM that Warren does not have"),
+    ignored("default_users.*", "write each user as default_users.NAME.* in rabbitmq.conf"),
+    ignored("track_auth_attempt_source rabbitmq_web_*_examples.*", absent_part),
+    ignored("*", absent_part),
 };
 
 constexpr Rule variables[] = {
@@ -108,7 +113,7 @@ constexpr Rule plugins[] = {
     applied("rabbitmq_auth_mechanism_ssl",
             "it is built in, and used if auth_mechanisms names EXTERNAL"),
     applied("rabbitmq_trust_store", "it sets trust_store.enabled"),
-    refused("*auth*", unknown_auth),
+    refused("*auth* *trust*", unknown_auth),
     refused("rabbitmq_peer_discovery_* autocluster rabbitmq_clusterer", no_discovery),
     ignored("*", "Warren does not load plugins, and has no built-in replacement for this one"),
 };

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/base/utf8.h"
+#include "broker/config/sources/access_keys.h"
 #include "broker/config/table.h"
 #include "broker/config/values.h"
 
@@ -34,11 +35,15 @@ bool holds(const Rule& rule, std::string_view value) {
 }
 
 // A rule with a wildcard also matches the misspellings of Warren's own keys. In advanced.config,
-// any key is valid, so only a near one counts.
+// any key is valid, so only one that resembles a setting counts.
 std::optional<UnknownKey> as_unknown_key(const Rule& rule, const Entry& entry) {
-  if (!rule.names.contains('*') || !entry.key.contains('.')) return std::nullopt;
+  const bool is_erlang = entry.origin == Origin::erlang, has_dot = entry.key.contains('.');
+  const bool ends_in_wildcard = find_rule({&rule, 1}, entry.key + "-") != nullptr;
+  if (!ends_in_wildcard || !(is_erlang || has_dot)) return std::nullopt;
   UnknownKey unknown = unknown_key(entry.place, entry.key);
-  if (unknown.is_near() || (rule.is_catch_all && entry.origin != Origin::erlang)) return unknown;
+  if ((has_dot && unknown.is_near()) || (rule.is_catch_all && !is_erlang)) return unknown;
+  const bool is_unlisted = rule.is_catch_all || rule.names == "*";
+  if (is_erlang && is_unlisted && resembles_access_key(unknown)) return unknown;
   return std::nullopt;
 }
 
@@ -49,6 +54,7 @@ std::string as_code(std::string_view names, std::string_view between) {
 std::string treatment_of(const Rule& rule) {
   if (rule.treatment == Treatment::applied)
     return rule.key.empty() ? "applied" : fmt::format("applied as `{}`", rule.key);
+  if (rule.is_catch_all) return "**refused**";
   const std::string word = rule.treatment == Treatment::refused ? "**refused**" : "ignored";
   return rule.holding.empty() ? word : word + ", unless " + as_code(rule.holding, " or ");
 }
@@ -95,12 +101,22 @@ const Rule* find_rule(std::span<const Rule> rules, std::string_view name) {
 
 bool follow(const Rule& rule, const Entry& entry, Report& report) {
   if (rule.treatment == Treatment::applied || holds(rule, entry.value)) return true;
+  const std::optional<UnknownKey> unknown = as_unknown_key(rule, entry);
+  const bool is_misspelt = rule.treatment == Treatment::ignored && unknown &&
+                           (entry.origin != Origin::erlang || resembles_access_key(*unknown));
+  if (is_misspelt) {
+    report.problems.push_back(fmt::format(
+        "{}{} is refused: it is not a setting, and {}. The nearest key is {}. Correct the key, or "
+        "remove it",
+        entry.place, unknown->name, may_leave_access_open, unknown->nearest));
+    return false;
+  }
   const bool is_refused = rule.treatment == Treatment::refused;
   // Show the value only if the rule depends on it, because it may be a password.
   const std::string value = rule.holding.empty() ? "" : " = " + entry.value;
   std::string text = fmt::format("{}{} is {}: {}", entry.place, as_utf8(entry.key + value),
                                  is_refused ? "refused" : "ignored", rule.reason);
-  if (const std::optional<UnknownKey> unknown = as_unknown_key(rule, entry)) {
+  if (unknown) {
     text += fmt::format(". The nearest key is {}", unknown->nearest);
     if (!is_refused) report.unknown_keys.push_back(*unknown);
   }
@@ -120,7 +136,9 @@ std::string describe_rules() {
                  "A setting is treated like the equivalent key above. For example, `{rabbit, "
                  "[{tcp_listeners, [5672]}]}` is `listeners.tcp.1`.\nThe same applies to "
                  "`rabbitmq.config`, and to `-rabbit` in Erlang arguments. This table covers the "
-                 "remaining settings.",
+                 "remaining settings.\nHere and among the variables, a name that does not exist is "
+                 "[refused only if it resembles a setting that restricts "
+                 "access](../production/configuration.md#unknown-keys).",
                  erlang_rules()) +
          section("Variables",
                  "In the environment, these names have the prefix `RABBITMQ_`. In "

@@ -15,6 +15,7 @@
 #include "broker/config/rabbitmq/env_file.h"
 #include "broker/config/rabbitmq/rabbitmq_variables.h"
 #include "broker/config/rabbitmq/rules.h"
+#include "broker/config/sources/access_keys.h"
 #include "broker/config/sources/conf_syntax.h"
 #include "broker/config/sources/secret_files.h"
 #include "broker/config/table.h"
@@ -137,8 +138,10 @@ class SourceReader {
     for (const std::string& directory : bitnami_.directories)
       directories_.insert(directories_.begin(), directory);
     look_beside_named_file();
+    Entries env_file;
     if (const auto file = companion("CONF_ENV_FILE", "rabbitmq-env.conf"))
-      variables_.add_env_file(read_env_file(*file, environment_, report_));
+      env_file = read_env_file(*file, environment_, report_);
+    variables_.add_env_file(env_file);
     look_beside_named_file();
     take_rabbitmq_files(usual);
     if (const auto file = companion("ADVANCED_CONFIG_FILE", "advanced.config")) take_erlang(*file);
@@ -148,6 +151,7 @@ class SourceReader {
     append(all_.entries, bitnami_.entries);
     append(all_.entries, own);
     guest_.add_to(all_.entries, volumes.has_value(), bitnami_.restricts_guest);
+    refuse_misspelt_variables(std::move(env_file), of_secrets);
     substitute(all_.entries, environment_, report_, sources.is_for_tool ? locates_node : nullptr);
     read_secret_files(all_.entries, of_secrets);
     if (volumes) place_data(*volumes);
@@ -156,6 +160,15 @@ class SourceReader {
   }
 
  private:
+  void refuse_misspelt_variables(Entries variables, Report& report) const {
+    for (Entry& variable : variables)
+      if (!variable.key.starts_with("RABBITMQ_")) variable.key.insert(0, "RABBITMQ_");
+    for (const auto& [name, value] : environment_)
+      if (!is_for_others(name) && !is_service_link(name, value))
+        variables.push_back({name, value, "environment "});
+    refuse_misspelt_access_variables(variables, all_.entries, report);
+  }
+
   std::optional<Volumes> volumes_of_image() const {
     const auto found = environment_.find(in_image_variable);
     if (found == environment_.end() || found->second != "true") return std::nullopt;

@@ -8,7 +8,9 @@
 
 #include "broker/base/secrets.h"
 #include "broker/config/rabbitmq/rules.h"
+#include "broker/config/sources/access_keys.h"
 #include "broker/config/sources/config_files.h"
+#include "broker/config/sources/unknown_key.h"
 #include "broker/config/table.h"
 
 namespace warren::config {
@@ -67,9 +69,17 @@ Entries read_credentials(const Environment& environment, Report& report) {
     return {};
   }
   Entries entries;
-  for (const std::string& path : *paths)
-    if (const std::string key = std::filesystem::path(path).filename(); is_secret_setting(key))
+  for (const std::string& path : *paths) {
+    const std::string key = std::filesystem::path(path).filename();
+    if (is_secret_setting(key)) {
       add_secret(entries, key, {key, path, "credential "}, report);
+    } else if (const UnknownKey unknown = unknown_key("", key);
+               is_secret_setting(unknown.nearest) && is_near_access_key(unknown)) {
+      report.problems.push_back(
+          fmt::format("credential {} is refused: it is not a setting, and {}. Rename it to {}",
+                      unknown.name, may_leave_access_open, unknown.nearest));
+    }
+  }
   return entries;
 }
 

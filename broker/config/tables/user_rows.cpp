@@ -1,6 +1,9 @@
 // The settings of the initial user, logins and virtual hosts.
 #include <fmt/format.h>
 
+#include <cstddef>
+
+#include "broker/base/edit_distance.h"
 #include "broker/base/pattern.h"
 #include "broker/config/tables/rows.h"
 
@@ -43,6 +46,10 @@ Assign permission_into(std::string S::* where) {
 std::string assign_user_tag(S& s, Text tag, Text value) {
   const auto flag = parse_bool(value);
   if (!flag) return flag.error();
+  // Tags are arbitrary words, but this one would leave the user an administrator.
+  if (const std::size_t slips = edit_distance(tag, "administrator");
+      !*flag && slips > 0 && slips <= 2)
+    return "there is no such tag to remove: did you mean 'administrator'?";
   std::erase(s.default_user_tags, std::string(tag));
   if (*flag) s.default_user_tags.emplace_back(tag);
   return {};

@@ -31,11 +31,11 @@ def test_it_lists_what_is_open(tmp_path: pathlib.Path) -> None:
         "ssl_options.cacertfile": tmp_path / "weak.pem", "ssl_options.verify": "verify_peer",
         "listeners.ssl.default": PORT + 3, "listeners.tcp.default": PORT,
         "management.tcp.ip": "0.0.0.0", "prometheus.tcp.port": PORT + 4,
-        "cluster.listener": f"0.0.0.0:{PORT + 2}",
+        "cluster.listener": f"0.0.0.0:{PORT + 2}", "cluster.secret": "opens the cluster port",
         "ssl_options.ciphers.1": "ECDHE-ECDSA-AES128-SHA256",
         "auth_backends.1": "internal", "auth_ldap.servers.1": "ldap.invalid",
         "auth_http.ssl_options.verify": "verify_none"}
-    expected = {"plain_amqp", "plain_http", "plain_metrics", "plain_cluster", "no_cluster_secret",
+    expected = {"plain_amqp", "plain_http", "plain_metrics", "plain_cluster",
                 "guest", "weak_password_hash", "weak_certificate", "expiring_certificate",
                 "readable_key", "plain_auth_backend", "unverified_auth_backend", "weak_cipher"}
     with Node(PORT, settings=settings) as node:
@@ -65,13 +65,23 @@ def test_it_checks_the_listeners_of_plugins(tmp_path: pathlib.Path) -> None:
         assert checks_of(node) - before == {"plain_mqtt", "plain_web_stomp"}
 
 
-def test_a_misspelt_key_is_a_finding_of_diagnose_too() -> None:
-    with Node(PORT, settings={"mqtt.allow_anonymus": "false", "mqtt.num_acceptors.tcp": 1}) as node:
+def test_a_misspelt_restriction_stops_the_start() -> None:
+    for node in (Node(PORT, settings={"mqtt.allow_anonymus": "false"}, stderr=subprocess.PIPE),
+                 Node(PORT + 3, environment={"WARREN_MQTT_ALLOW_ANONYMUS": "false"},
+                      stderr=subprocess.PIPE)):
+        with node:
+            assert b"could leave access open" in node.process.communicate(timeout=60)[1]
+            assert node.process.returncode == 1
+
+
+def test_another_misspelt_variable_is_a_finding_of_diagnose_too() -> None:
+    with Node(PORT, settings={"mqtt.num_acceptors.tcp": 1},
+              environment={"WARREN_HEARTBEET": "30"}) as node:
         assert "unknown_setting" in checks_of(node.wait())
         for command in ("security_check", "diagnose"):
             said = " ".join(ctl(node, command, code=69).split())
-            assert "mqtt.allow_anonymus is not a setting" in said
-            assert "The nearest is mqtt.allow_anonymous" in said
+            assert "WARREN_HEARTBEET is not a setting" in said
+            assert "The nearest is WARREN_HEARTBEAT" in said
             assert "num_acceptors" not in said
 
 

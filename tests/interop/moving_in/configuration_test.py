@@ -64,7 +64,7 @@ def test_every_key_of_the_schemas_is_applied_passed_over_or_refused(tmp_path: pa
     conf = tmp_path / "rabbitmq.conf"
     conf.write_text("".join(f"{key} = 1\n" for key in keys))
     said = check(conf).stderr
-    assert "unknown setting" not in said
+    assert "unknown setting" not in said and "it is not a setting" not in said
     # The keys of outgoing connections are applied, except for the restrictions that Warren cannot
     # enforce.
     outgoing = r"auth_|trust_store\.ssl_options\."
@@ -92,7 +92,8 @@ def test_every_key_of_the_schemas_is_applied_passed_over_or_refused(tmp_path: pa
     # What is not refused of the cluster's formation is not passed over either.
     formation = [key for key in keys if key.startswith("cluster_formation.")
                  and f" {key.lower()}" not in said and ".dns." not in key]
-    conf.write_text("".join(f"{key} = 1\n" for key in formation) + "cluster.join = 127.0.0.1")
+    conf.write_text("".join(f"{key} = 1\n" for key in formation)
+                    + "cluster.join = 127.0.0.1\ncluster.secret = what all the nodes share")
     accepted = check(conf)
     assert (accepted.returncode, accepted.stderr) == (0, "")
 
