@@ -68,6 +68,7 @@ foreach(name install_packages version quickstart)
   warren_test(${name} SCRIPT unit/deploy/${name}_test.py SHARDS quick)
 endforeach()
 warren_test(build_progress PYTEST unit/deploy/build_progress_test.py SHARDS quick)
+warren_test(compose_ports PYTEST unit/deploy/compose_ports_test.py SHARDS quick)
 warren_test(runner PYTEST runner SHARDS quick PROPERTIES COST 100)
 
 # The library has only headers, so its tests use the front ends.

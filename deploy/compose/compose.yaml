@@ -3,7 +3,9 @@
 #   docker compose -f deploy/compose/compose.yaml up --detach
 #
 # They need each other only to found the cluster, so they start in any order. Client ports are 5672,
-# 5673 and 5674; the HTTP API and the metrics of each node are published to this machine alone.
+# 5673 and 5674. All ports are published on 127.0.0.1, because the default login is guest/guest.
+# BIND_ADDRESS=0.0.0.0 opens those of the messaging protocols to other machines: set
+# WARREN_DEFAULT_USER and WARREN_DEFAULT_PASS with it, before the first start.
 x-node: &node
   image: ${WARREN_IMAGE:-warren}
   # An image that is built from Warren's would start as root.
@@ -40,7 +42,7 @@ services:
     hostname: warren-1
     environment: {<<: *settings, WARREN_NODE_NAME: warren@warren-1}
     ports:
-      - "${AMQP_PORT_1:-5672}:5672"
+      - "${BIND_ADDRESS:-127.0.0.1}:${AMQP_PORT_1:-5672}:5672"
       - "127.0.0.1:${HTTP_PORT_1:-15672}:15672"
       - "127.0.0.1:${METRICS_PORT_1:-15692}:15692"
     volumes: ["data-1:/var/lib/warren", "secret:/run/warren"]
@@ -50,7 +52,7 @@ services:
     hostname: warren-2
     environment: {<<: *settings, WARREN_NODE_NAME: warren@warren-2}
     ports:
-      - "${AMQP_PORT_2:-5673}:5672"
+      - "${BIND_ADDRESS:-127.0.0.1}:${AMQP_PORT_2:-5673}:5672"
       - "127.0.0.1:${HTTP_PORT_2:-15673}:15672"
       - "127.0.0.1:${METRICS_PORT_2:-15693}:15692"
     volumes: ["data-2:/var/lib/warren", "secret:/run/warren"]
@@ -60,7 +62,7 @@ services:
     hostname: warren-3
     environment: {<<: *settings, WARREN_NODE_NAME: warren@warren-3}
     ports:
-      - "${AMQP_PORT_3:-5674}:5672"
+      - "${BIND_ADDRESS:-127.0.0.1}:${AMQP_PORT_3:-5674}:5672"
       - "127.0.0.1:${HTTP_PORT_3:-15674}:15672"
       - "127.0.0.1:${METRICS_PORT_3:-15694}:15692"
     volumes: ["data-3:/var/lib/warren", "secret:/run/warren"]

@@ -9,14 +9,14 @@ services:
     environment:
       <<: *kafka-tls
       WARREN_KAFKA_ADVERTISED_LISTENERS_SSL_EXTERNAL: "${KAFKA_HOST:-localhost}:${KAFKA_TLS_PORT_1:-9192}"
-    ports: ["${KAFKA_TLS_PORT_1:-9192}:9095"]
+    ports: ["${BIND_ADDRESS:-127.0.0.1}:${KAFKA_TLS_PORT_1:-9192}:9095"]
   warren-2:
     environment:
       <<: *kafka-tls
       WARREN_KAFKA_ADVERTISED_LISTENERS_SSL_EXTERNAL: "${KAFKA_HOST:-localhost}:${KAFKA_TLS_PORT_2:-9193}"
-    ports: ["${KAFKA_TLS_PORT_2:-9193}:9095"]
+    ports: ["${BIND_ADDRESS:-127.0.0.1}:${KAFKA_TLS_PORT_2:-9193}:9095"]
   warren-3:
     environment:
       <<: *kafka-tls
       WARREN_KAFKA_ADVERTISED_LISTENERS_SSL_EXTERNAL: "${KAFKA_HOST:-localhost}:${KAFKA_TLS_PORT_3:-9194}"
-    ports: ["${KAFKA_TLS_PORT_3:-9194}:9095"]
+    ports: ["${BIND_ADDRESS:-127.0.0.1}:${KAFKA_TLS_PORT_3:-9194}:9095"]

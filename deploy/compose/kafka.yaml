@@ -4,7 +4,7 @@
 #
 # Clients connect to the addresses that the nodes advertise, so each node has two listeners. Clients
 # in the network `cluster` use warren-1:9092, and all others the published ports. KAFKA_HOST is this
-# machine's name as those know it.
+# machine's name as those know it. Clients on other machines also need BIND_ADDRESS.
 x-kafka: &kafka
   WARREN_KAFKA_ENABLED: "true"
   WARREN_KAFKA_LISTENERS_TCP_DEFAULT: "9092"
@@ -15,14 +15,14 @@ services:
     environment:
       <<: *kafka
       WARREN_KAFKA_ADVERTISED_LISTENERS_TCP_EXTERNAL: "${KAFKA_HOST:-localhost}:${KAFKA_PORT_1:-9092}"
-    ports: ["${KAFKA_PORT_1:-9092}:9094"]
+    ports: ["${BIND_ADDRESS:-127.0.0.1}:${KAFKA_PORT_1:-9092}:9094"]
   warren-2:
     environment:
       <<: *kafka
       WARREN_KAFKA_ADVERTISED_LISTENERS_TCP_EXTERNAL: "${KAFKA_HOST:-localhost}:${KAFKA_PORT_2:-9093}"
-    ports: ["${KAFKA_PORT_2:-9093}:9094"]
+    ports: ["${BIND_ADDRESS:-127.0.0.1}:${KAFKA_PORT_2:-9093}:9094"]
   warren-3:
     environment:
       <<: *kafka
       WARREN_KAFKA_ADVERTISED_LISTENERS_TCP_EXTERNAL: "${KAFKA_HOST:-localhost}:${KAFKA_PORT_3:-9094}"
-    ports: ["${KAFKA_PORT_3:-9094}:9094"]
+    ports: ["${BIND_ADDRESS:-127.0.0.1}:${KAFKA_PORT_3:-9094}:9094"]

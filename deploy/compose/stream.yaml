@@ -14,14 +14,14 @@ services:
     environment:
       <<: *stream
       WARREN_STREAM_LISTENERS_TCP_DEFAULT: "${STREAM_PORT_1:-5552}"
-    ports: ["${STREAM_PORT_1:-5552}:${STREAM_PORT_1:-5552}"]
+    ports: ["${BIND_ADDRESS:-127.0.0.1}:${STREAM_PORT_1:-5552}:${STREAM_PORT_1:-5552}"]
   warren-2:
     environment:
       <<: *stream
       WARREN_STREAM_LISTENERS_TCP_DEFAULT: "${STREAM_PORT_2:-5553}"
-    ports: ["${STREAM_PORT_2:-5553}:${STREAM_PORT_2:-5553}"]
+    ports: ["${BIND_ADDRESS:-127.0.0.1}:${STREAM_PORT_2:-5553}:${STREAM_PORT_2:-5553}"]
   warren-3:
     environment:
       <<: *stream
       WARREN_STREAM_LISTENERS_TCP_DEFAULT: "${STREAM_PORT_3:-5554}"
-    ports: ["${STREAM_PORT_3:-5554}:${STREAM_PORT_3:-5554}"]
+    ports: ["${BIND_ADDRESS:-127.0.0.1}:${STREAM_PORT_3:-5554}:${STREAM_PORT_3:-5554}"]

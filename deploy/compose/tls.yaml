@@ -50,15 +50,21 @@ services:
 
   warren-1:
     <<: *tls
-    ports: ["${AMQPS_PORT_1:-5671}:5671", "127.0.0.1:${HTTPS_PORT_1:-15671}:15671"]
+    ports:
+      - "${BIND_ADDRESS:-127.0.0.1}:${AMQPS_PORT_1:-5671}:5671"
+      - "127.0.0.1:${HTTPS_PORT_1:-15671}:15671"
 
   warren-2:
     <<: *tls
-    ports: ["${AMQPS_PORT_2:-5670}:5671", "127.0.0.1:${HTTPS_PORT_2:-15670}:15671"]
+    ports:
+      - "${BIND_ADDRESS:-127.0.0.1}:${AMQPS_PORT_2:-5670}:5671"
+      - "127.0.0.1:${HTTPS_PORT_2:-15670}:15671"
 
   warren-3:
     <<: *tls
-    ports: ["${AMQPS_PORT_3:-5669}:5671", "127.0.0.1:${HTTPS_PORT_3:-15669}:15671"]
+    ports:
+      - "${BIND_ADDRESS:-127.0.0.1}:${AMQPS_PORT_3:-5669}:5671"
+      - "127.0.0.1:${HTTPS_PORT_3:-15669}:15671"
 
 volumes:
   # The keys of the CAs, which no node can read.
