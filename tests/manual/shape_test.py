@@ -11,8 +11,9 @@ ALL_PAGES = [ROOT / "README.md", *sorted(DOCS.rglob("*.md"))]
 GENERATED = {"limits.md", "metrics.md", "rabbitmq-settings.md", "settings.md", "warren-perf.md",
              "warrenctl.md"}
 FOR_DEVELOPERS = {"architecture.md", "CONTRIBUTING.md"}
+BY_RELEASE = {"CHANGELOG.md"}  # it names releases, and grows with each
 WRITTEN = [page for page in ALL_PAGES if "internals" not in page.relative_to(ROOT).parts
-           and page.name not in GENERATED | FOR_DEVELOPERS]
+           and page.name not in GENERATED | FOR_DEVELOPERS | BY_RELEASE]
 # A topic that needs more words is two pages, or has details that belong in a decision record.
 MAX_WORDS = 3200
 RELEASE = re.compile(r"feature\s+level|\blevel[\s_]\d|\(format\s\d\)|\b0\.\d+\.\d+\b(?<!0\.0\.0)"

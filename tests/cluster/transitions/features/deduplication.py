@@ -6,7 +6,7 @@ from feature import BACKUPS_OF_LEVEL_3, MESSAGES, ONLY_WARREN, Feature, Observat
 
 class Deduplication(Feature):
     products = ONLY_WARREN
-    losses = (Loss(BACKUPS_OF_LEVEL_3, "operate/upgrade.md#from-030",
+    losses = (Loss(BACKUPS_OF_LEVEL_3, "CHANGELOG.md#040",
                    "A backup of 0.3.0 has no deduplication state.", "^messages > repeated"),)
 
     def send(self, number: int) -> None:

@@ -14,7 +14,7 @@ CHANGED = ("(^routing > |{')(float|decimal|(ascii-)?bytes|not-utf8|table)|"
 
 
 class HeaderBindings(Feature):
-    losses = (Loss(BACKUPS_OF_LEVEL_3, "operate/upgrade.md#from-030",
+    losses = (Loss(BACKUPS_OF_LEVEL_3, "CHANGELOG.md#040",
                    "A backup of 0.3.0 has no field types.", CHANGED),
               Loss(["move"], "migrate/definitions.md#what-an-import-does",
                    "RabbitMQ's export has no field types.", CHANGED),

@@ -9,7 +9,7 @@ from warren_cluster import wait_until
 class MqttExpiry(Feature):
     losses = (Loss(["export"], "develop/mqtt.md#sessions",
                    "An imported session does not expire until its client has connected."),
-              Loss(BACKUPS_OF_LEVEL_3, "operate/upgrade.md#from-030",
+              Loss(BACKUPS_OF_LEVEL_3, "CHANGELOG.md#040",
                    "A backup of 0.3.0 has no session expiry."))
 
     def start_timers(self) -> None:

@@ -14,7 +14,7 @@ DISCONNECT_WITH_WILL = 4
 class MqttWills(Feature):
     losses = (Loss(["export"], "migrate/definitions.md#what-an-import-does",
                    "Definitions have no sessions."),
-              Loss(BACKUPS_OF_LEVEL_3, "operate/upgrade.md#from-030",
+              Loss(BACKUPS_OF_LEVEL_3, "CHANGELOG.md#040",
                    "A backup of 0.3.0 has no wills."),
               Loss(BACKUPS, "operate/backup.md#what-a-backup-holds",
                    "A will that is sent during a backup can be sent again.", " again$"))

@@ -7,7 +7,7 @@ from feature import BACKUPS_OF_LEVEL_3, DAY_MS, MESSAGES, ONLY_WARREN, Feature, 
 
 class PreparedPublishes(Feature):
     products = ONLY_WARREN
-    losses = (Loss(BACKUPS_OF_LEVEL_3, "operate/upgrade.md#from-030",
+    losses = (Loss(BACKUPS_OF_LEVEL_3, "CHANGELOG.md#040",
                    "A backup of 0.3.0 has no deduplication state.", "^messages > commit a$"),)
 
     def decide(self, decision: str, name: str) -> str:

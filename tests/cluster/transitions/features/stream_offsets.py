@@ -9,7 +9,7 @@ TRACKED = FIRST | {"x-stream-automatic-offset-tracking": True}
 
 class StreamOffsets(Feature):
     products = ONLY_WARREN
-    losses = (Loss(BACKUPS_OF_LEVEL_3, "operate/upgrade.md#from-030",
+    losses = (Loss(BACKUPS_OF_LEVEL_3, "CHANGELOG.md#040",
                    "A backup of 0.3.0 lacks the arguments of super streams.",
                    r"^definitions > (exchanges: .* > x-super-stream|bindings: .*-(eu|us), )"),)
 
