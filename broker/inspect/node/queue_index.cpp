@@ -1,5 +1,6 @@
 #include "broker/inspect/node/queue_index.h"
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/listed_type.h"
 #include "broker/inspect/node/folded_topics.h"
 
 #include <algorithm>
@@ -44,7 +45,9 @@ void add_matching(std::vector<Queue>& to, std::span<const Queue> queues,
 std::vector<Queue> of_types(std::span<const Queue> queues, const std::vector<std::string>& types) {
   std::vector<Queue> found;
   std::ranges::copy_if(queues, std::back_inserter(found), [&](Queue queue) {
-    return std::ranges::count(types, catalog::queue_type_of(queue->arguments)) != 0;
+    const auto type =
+        catalog::listed_type(catalog::queue_type_of(queue->arguments), queue->durable);
+    return std::ranges::count(types, type) != 0;
   });
   return found;
 }

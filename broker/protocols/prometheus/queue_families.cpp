@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/listed_type.h"
 #include "broker/protocols/prometheus/families.h"
 
 namespace warren::prometheus {
@@ -97,8 +98,8 @@ void add_info(Page& page, const Readings& readings) {
         *(row < led ? readings.queues[row].info : readings.followed_queues[row - led]);
     text.label("vhost", queue.vhost)
         .label("queue", queue.name)
-        .label("queue_type",
-               name_of(metrics::queue_type_named(catalog::queue_type_of(queue.arguments))))
+        .label("queue_type", name_of(metrics::queue_type_named(catalog::listed_type(
+                                 catalog::queue_type_of(queue.arguments), queue.durable))))
         .label("membership", row < led ? "leader" : "follower")
         .sample(1);
   };

@@ -1,6 +1,10 @@
 #include "broker/service/topology/queue_type.h"
 
+#include <fmt/format.h>
+
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/commands/equivalence.h"
+#include "broker/catalog/names.h"
 #include "broker/service/names.h"
 
 namespace warren::service {
@@ -41,6 +45,20 @@ amqp::FieldTable with_default_type(const catalog::Snapshot& catalog, const std::
     arguments.add(argument, type);
   }
   return arguments;
+}
+
+// The text is RabbitMQ's. The catalog cannot refuse this, because its log may have such
+// declarations from earlier releases.
+Result<void> check_quorum_declaration(const catalog::Snapshot& catalog,
+                                      const catalog::DeclareQueue& command) {
+  if (command.durable || catalog::queue_type_of(command.arguments) != "quorum") return {};
+  if (const catalog::QueueInfo* current = catalog.queue(command.vhost, command.name))
+    if (auto same = catalog::check_equivalent(*current, command, catalog.level()); !same)
+      return same;
+  return fail(ReplyCode::precondition_failed,
+              fmt::format("invalid property '{}' for {}",
+                          command.exclusive ? "exclusive-owner" : "non-durable",
+                          catalog::queue_resource(command.name, command.vhost)));
 }
 
 }  // namespace warren::service

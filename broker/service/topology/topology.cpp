@@ -205,6 +205,7 @@ Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::stri
   command.node = session.node;
   command.incarnation = session.incarnation;
   command.owner = queue.exclusive ? client_.key() : 0;
+  if (auto good = check_quorum_declaration(catalog(), command); !good) return good;
   command.hints = queue.placement;
   command.hints.balanced |= client_.context().settings().balances_queues;
   const auto target = queue.arguments.as_string("x-dead-letter-exchange");

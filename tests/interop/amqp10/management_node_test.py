@@ -120,6 +120,8 @@ def test_a_refused_request_leaves_the_link_usable(
         ("PUT", new, {"arguments": 1}, 400, "must be a map"),
         ("PUT", new, {"arguments": {"k" * 256: 1}}, 400, "unsupported argument"),
         ("PUT", new, {"arguments": {"x-max-length": -1}}, 409, "x-max-length"),
+        ("PUT", new, {"durable": False, "arguments": {"x-queue-type": "quorum"}}, 409,
+         "non-durable"),
         ("PUT", f"/queues/{stream}", None, 409, "inequivalent arg"),
         ("DELETE", f"/queues/{stream}/messages", None, 400, "not supported"),
         ("DELETE", f"{new}/messages", None, 404, "no queue 'refused'"),

@@ -34,6 +34,12 @@ def test_nack_requeues_or_dead_letters(peer, name):
     assert client.fatal_error()["message"] == "precondition_failed"
 
 
+def test_a_transient_subscription_cannot_have_a_quorum_queue(peer):
+    client = peer(1)
+    client.write("SUBSCRIBE", destination="/topic/news", id="1", x_queue_type="quorum")
+    assert client.fatal_error()["message"] == "precondition_failed"
+
+
 def test_a_durable_subscription_moves_between_nodes_until_it_is_deleted(api, peer):
     durable = {"destination": "/topic/news", "id": "sub-1", "durable": "true",
                "auto_delete": "false"}

@@ -9,6 +9,7 @@
 #include "broker/amqp_codec/table.h"
 #include "broker/base/utf8.h"
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/listed_type.h"
 #include "broker/routing/stable_hash.h"
 
 namespace warren::amqp10::management {
@@ -85,7 +86,8 @@ Reply queue_reply(const catalog::Snapshot& catalog, const catalog::QueueInfo& qu
   const auto map = writer.begin_map();
   writer.string("name").string(queue.name);
   writer.string("vhost").string(queue.vhost);
-  writer.string("type").string(catalog::queue_type_of(queue.arguments));
+  writer.string("type").string(
+      catalog::listed_type(catalog::queue_type_of(queue.arguments), !is_local(queue.group)));
   writer.string("durable").boolean(queue.durable);
   writer.string("exclusive").boolean(queue.exclusive);
   writer.string("auto_delete").boolean(queue.auto_delete);

@@ -189,6 +189,13 @@ class Entry {
     const catalog::QueueInfo* existing = catalog_.queue(out_.vhost, text("name"));
     if (catalog_.allows(catalog::level_6))
       json_util::keep_cache_size(members_, json_util::text_at(file_, "product_name") == "Warren");
+    // Release 0.5.0 accepted such queues, so its exports and backups may have them.
+    if (const json::value* durable = members_.if_contains("durable");
+        existing == nullptr && argument("x-queue-type") == "quorum" && durable != nullptr &&
+        *durable == false) {
+      members_["durable"] = true;
+      out_.warning = "it is a quorum queue, and is imported as durable";
+    }
     if (existing == nullptr) declare(put_imported_queue);
     if (existing != nullptr && existing->pause) return;
     // The queue exists already if a restore was interrupted between these two steps.

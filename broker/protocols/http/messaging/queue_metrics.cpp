@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "broker/catalog/listed_type.h"
 #include "broker/protocols/http/messaging/arguments.h"
 #include "broker/protocols/http/streams/lag_json.h"
 
@@ -69,7 +70,8 @@ json::object open_files_json(const inspect::Queue& queue) {
 
 std::string_view declared_type(const inspect::Queue& queue) {
   const auto type = std::ranges::find(queue.arguments, "x-queue-type", &inspect::Argument::name);
-  return type == queue.arguments.end() ? "classic" : std::string_view(type->value);
+  if (type == queue.arguments.end()) return "classic";
+  return catalog::listed_type(type->value, queue.durable);
 }
 
 void put_queue_metrics(json::object& out, const inspect::Queue& queue, const Stats& stats,
