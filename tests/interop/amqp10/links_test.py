@@ -34,6 +34,13 @@ def test_a_message_goes_from_target_to_source(peer, target, source, fields):
     assert receiver.receive().message.body == "x"
 
 
+@pytest.mark.parametrize("role", ["sender", "receiver"])
+def test_a_link_creates_a_durable_queue_without_asking_for_one(peer, api, role):
+    getattr(peer(), role)(f"created-by-{role}")
+    row = api.get(f"queues/%2F/created-by-{role}")
+    assert row["durable"] and len(row["members"]) == 3
+
+
 def test_jms_destinations_are_topics_or_durable_queues(peer, channel):
     client = peer()
     topic = {"address": "news", "capabilities": "topic"}

@@ -89,7 +89,7 @@ Checked<void> ConsumingLink::open(const Attach& attach) {
   address_ = text;
   if (address->kind == Address::Kind::queue) return subscribe(address->key);
   if (address->kind == Address::Kind::declared_queue)
-    return channel_.ensure_queue(address->key, wants_durable_queue(source),
+    return channel_.ensure_queue(address->key,
                                  [this](const std::string& queue) { return subscribe(queue); });
   return open_topic(attach, *address);
 }

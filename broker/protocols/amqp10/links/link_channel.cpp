@@ -15,11 +15,10 @@ const catalog::QueueInfo* LinkChannel::find_queue(const std::string& name) const
   return client().context().catalog().queue(client().login().vhost(), name);
 }
 
-Checked<void> LinkChannel::ensure_queue(const std::string& name, bool durable,
-                                        const WithQueue& then) {
+Checked<void> LinkChannel::ensure_queue(const std::string& name, const WithQueue& then) {
   if (find_queue(name) != nullptr) return then(name);
   return checked(channel_.topology().declare_queue(
-      {.name = name, .durable = durable, .wants_counts = false},
+      {.name = name, .durable = true, .wants_counts = false},
       [this, then](const service::DeclaredQueue& queue) { link_.check(then(queue.name)); }));
 }
 

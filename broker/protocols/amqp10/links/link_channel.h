@@ -31,8 +31,9 @@ class LinkChannel final : private service::ChannelSink,
 
   // Null if it does not exist. No permission is checked.
   const catalog::QueueInfo* find_queue(const std::string& name) const;
-  // An existing queue is used whatever its properties are.
-  Checked<void> ensure_queue(const std::string& name, bool durable, const WithQueue& then);
+  // An existing queue is used whatever its properties are. A new one is durable, whatever the
+  // link's terminus is, because any link may send it durable messages.
+  Checked<void> ensure_queue(const std::string& name, const WithQueue& then);
   // Creates an exclusive queue, which close() deletes.
   Checked<void> create_temporary_queue(const WithQueue& then, amqp::FieldTable arguments = {});
   // Makes a call of the channel whose error goes to `on_error`, now or later, instead of failing
@@ -56,12 +57,8 @@ class LinkChannel final : private service::ChannelSink,
   OnError on_error_;
 };
 
-// JMS clients mark a destination by a capability, and expect a queue to be durable without asking.
+// JMS clients mark a destination by a capability.
 JmsType jms_type_of(const Symbols& capabilities);
-template <typename Terminus>
-bool wants_durable_queue(const Terminus& terminus) {
-  return terminus.durable != 0 || has_symbol(terminus.capabilities, "queue");
-}
 
 // The dynamic-node-properties of a queue that is deleted with its link.
 Value temporary_node_properties();

@@ -61,8 +61,7 @@ Checked<void> PublishingLink::open(const Attach& attach) {
   if (address->kind != Address::Kind::declared_queue && !is_reply_address(*address))
     return authorize();
   // Declaring a reply address checks that its consumer exists.
-  return channel_.ensure_queue(address->key, wants_durable_queue(target),
-                               [this](const std::string&) { return authorize(); });
+  return channel_.ensure_queue(address->key, [this](const std::string&) { return authorize(); });
 }
 
 // A temporary topic is a routing key. An unbound queue of that name shows that it exists, and who
