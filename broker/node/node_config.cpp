@@ -128,6 +128,8 @@ cluster::LaneConfig lane_config(const config::Settings& settings) {
   config.session.publish_timeout = settings.publish_timeout;
   config.session.request_timeout = settings.channel_operation_timeout;
   config.session.undecided_bytes = settings.publish_window;
+  // A watermark that is set very low to block publishers must not end queues.
+  config.session.held_bytes = std::max<std::uint64_t>(settings.memory_limit / 8, 8u << 20);
   config.compression = settings.compression;
   config.lead_patience = settings.lead_patience;
   config.lease = settings.routing_lease;

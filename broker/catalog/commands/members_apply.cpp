@@ -6,6 +6,7 @@
 #include "broker/catalog/account_ids.h"
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/commands/layout_editor.h"
+#include "broker/catalog/held_marks.h"
 #include "broker/catalog/jms/client_id_editor.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/level_6.h"
@@ -192,6 +193,16 @@ void Catalog::end_incarnation(const NodeInfo& node, Effects& effects) {
     const auto name = unanswered_queue(*parameter, node.id);
     if (!name || tables_.level < unanswered_marks_level) continue;
     if (const QueueInfo* queue = tables_.queues.find(*name)) remove_queue(*queue, effects);
+    tables_.parameters.erase({parameter->vhost, parameter->component, parameter->name});
+  }
+  // The messages that the node held for other nodes are lost, so their queues must not continue.
+  for (const ParameterInfo* parameter : parameters.all()) {
+    const auto mark = tables_.level >= held_marks_level ? held_mark_of(*parameter) : std::nullopt;
+    if (!mark || (mark->holder != node.id && mark->host != node.id)) continue;
+    for (const QueueId id : mark->queues)
+      if (const QueueInfo* queue = tables_.queues_by_id.find(id);
+          queue != nullptr && queue->group == local_group_of(mark->host))
+        remove_queue(*queue, effects);
     tables_.parameters.erase({parameter->vhost, parameter->component, parameter->name});
   }
   ClientIdEditor(tables_).erase_node(node.id);

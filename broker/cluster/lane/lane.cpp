@@ -73,8 +73,8 @@ Lane::Lane(runtime::Scheduler& reactor, LaneConfig config, raft_group::GroupStor
                 });
               }),
       groups_(config_.groups, store, *this, as_owner()),
-      sessions_(config_, reactor, {config_.self, groups_, around.wire}, around.node_status,
-                outgoing_),
+      sessions_(config_, {config_.self, groups_, around.wire},
+                {reactor, around.node_status, outgoing_, around.define}),
       mover_(config_, {groups_, sessions_.leaders(), around.node_status, around.define}),
       failures_({groups_, sessions_.leaders(), around.node_status, around.define}),
       ticks_(reactor, config_.groups.raft, [this] { wake(); }),

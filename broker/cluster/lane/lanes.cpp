@@ -28,6 +28,7 @@ Lanes::Lanes(LaneConfig config, std::span<const Place> places, peers::Wire& wire
   config.leader.self = config.self;
   config.groups.lease_limit = config.leader.dispatcher.attach_grace / 2;
   config.groups.snapshots.retain_bytes_in_all /= config.count;
+  config.session.held_room = std::make_shared<queue_group::HeldRoom>();
   const auto light_publishers = std::make_shared<queue_group::LightPublishers>();
   for (const Place& place : places) {
     config.index = lanes_.size();

@@ -1,9 +1,14 @@
 #include "broker/cluster/lane/sessions.h"
 #include "broker/catalog/failed_groups.h"
+#include "broker/catalog/held_marks.h"
 #include "broker/queue_group/session/session_moves.h"
+#include "broker/runtime/log.h"
 
+#include <fmt/format.h>
 #include <algorithm>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace warren::cluster {
 
@@ -27,15 +32,45 @@ bool may_refuse(const queue_group::AnyQuery& query) {
   return is_one_of.operator()<Consume, Get, Count, Browse, Scan, Offsets, PartQuery>();
 }
 
+// Logs one line for all queues that still exist in `catalog`.
+void log_ended_queues(const catalog::Snapshot& catalog, std::vector<QueueId> queues,
+                      const std::string& reason) {
+  std::erase_if(queues, [&](QueueId id) { return catalog.queue(id) == nullptr; });
+  if (queues.empty()) return;
+  const catalog::QueueInfo& first = *catalog.queue(queues.front());
+  runtime::log_warning(
+      "deleting transient queue '{}' in vhost '{}'{}, which would lack confirmed messages: {}. "
+      "Use durable queues for messages that must survive the failure of a node",
+      first.name, first.vhost,
+      queues.size() > 1 ? fmt::format(" and {} more", queues.size() - 1) : "", reason);
+}
+
+// Every node logs this, because the queues' own node may catch up without ever seeing the marks.
+void log_ended_holders(const catalog::Snapshot& before, const catalog::Snapshot& after) {
+  before.for_each_node([&](const catalog::NodeInfo& node) {
+    const catalog::NodeInfo* now = after.node(node.id);
+    if (node.dead || (now != nullptr && !now->dead && now->incarnation == node.incarnation)) return;
+    std::vector<QueueId> queues;
+    for (const catalog::ParameterInfo* parameter : before.parameters().all())
+      if (const auto mark = catalog::held_mark_of(*parameter); mark && mark->holder == node.id)
+        queues.insert(queues.end(), mark->queues.begin(), mark->queues.end());
+    std::erase_if(queues, [&](QueueId id) { return after.queue(id) != nullptr; });
+    log_ended_queues(before, std::move(queues),
+                     fmt::format("node {} held them while it could not reach their node, and has "
+                                 "stopped or was declared dead",
+                                 node.name));
+  });
+}
+
 }  // namespace
 
-Sessions::Sessions(const LaneConfig& config, const runtime::Scheduler& clock, Leaders leaders,
-                   const NodeStatus& node_status, OutgoingBatches& outgoing)
+Sessions::Sessions(const LaneConfig& config, Leaders leaders, Parts parts)
     : config_(config),
-      clock_(clock),
+      clock_(parts.clock),
       leaders_(std::move(leaders)),
-      node_status_(node_status),
-      outgoing_(outgoing),
+      node_status_(parts.node_status),
+      outgoing_(parts.outgoing),
+      define_(std::move(parts.define)),
       postponed_(config.self, config.dead_refused, [&wire = leaders_.wire](NodeId node) {
         if (wire.refused_for(node)) return Host::refuses;
         return wire.reaches_leaders(node) ? Host::reached : Host::silent;
@@ -63,6 +98,7 @@ void Sessions::end() {
 }
 
 void Sessions::set_catalog(std::shared_ptr<const catalog::Snapshot> catalog) {
+  if (session_id_ && config_.has(catalog_group_id)) log_ended_holders(*leaders_.catalog, *catalog);
   leaders_.catalog = std::move(catalog);
   for (auto& [group, link] : links_)
     follow_catalog(group, link);
@@ -84,7 +120,38 @@ void Sessions::follow_catalog(GroupId group, QueueLink& link) const {
   }
   // A local group ends with its node's incarnation, and so does the session with it.
   const Incarnation incarnation = incarnation_of(node_of_local(group));
-  if (!incarnation || incarnation > link.host) link.session.abandon(true);
+  if (!incarnation || incarnation > link.host) {
+    link.session.abandon(true);
+    if (auto removal = link.recorder.on_host_gone()) define_(*std::move(removal));
+  }
+  if (link.session.phase() != Phase::flowing)
+    link.session.cancel_consumers([&catalog = *leaders_.catalog](QueueId queue) {
+      return queue.value <= catalog.index().value && catalog.queue(queue) == nullptr;
+    });
+}
+
+void Sessions::record_held(GroupId group, QueueLink& link, BootTime now) {
+  using Cause = queue_group::HeldQueues::Cause;
+  queue_group::QueueSession& session = link.session;
+  if ((session.held().queues().empty() && link.recorder.rests()) || session.phase() == Phase::ended)
+    return;
+  auto work =
+      link.recorder.turn(session.held(), session.has_delivered_held(), *leaders_.catalog, now);
+  for (catalog::Command& command : work.commands)
+    define_(std::move(command));
+  if (work.losses.empty()) return;
+  std::vector<QueueId> overflowed, refused;
+  for (const auto& [queue, cause] : work.losses)
+    (cause == Cause::overflow ? overflowed : refused).push_back(queue);
+  const std::string host = node_status_.name_of(node_of_local(group));
+  log_ended_queues(*leaders_.catalog, std::move(overflowed),
+                   fmt::format("node {} is unreachable, and this node holds at most {} MiB for "
+                               "unreachable nodes",
+                               host, config_.session.held_bytes >> 20));
+  log_ended_queues(*leaders_.catalog, std::move(refused),
+                   fmt::format("they were held while node {} was unreachable, and were refused "
+                               "when it returned, as by a full queue with reject-publish",
+                               host));
 }
 
 queue_group::QueueSession* Sessions::session(GroupId group) {
@@ -297,6 +364,7 @@ std::optional<SessionId> Sessions::turn(BootTime now) {
     leave_replaced_leader(group, link, now);
     if ((may_connect || is_local(group)) && link.locator.find(leaders_, now))
       link.session.connect(now);
+    record_held(group, link, now);
     queue_group::SessionReady ready = link.session.turn(now);
     carry(group, link, ready, now);
     // Another node's local group ends the session when that node dies. Its next incarnation gets a
@@ -324,7 +392,8 @@ bool Sessions::rest() const {
   };
   if (!postponed_.empty() || (catalog_link_ && !rests(catalog_link_->session))) return false;
   return std::ranges::all_of(links_, [&](const auto& item) {
-    return item.second.leave_at == never && rests(item.second.session);
+    return item.second.leave_at == never && rests(item.second.session) &&
+           item.second.recorder.rests();
   });
 }
 

@@ -3,6 +3,7 @@
 // each call.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -14,6 +15,7 @@
 #include "broker/cluster/lane/outgoing_batches.h"
 #include "broker/cluster/membership/node_status.h"
 #include "broker/queue_group/moves/queue_handover.h"
+#include "broker/queue_group/session/hold_recorder.h"
 #include "broker/queue_group/session/queue_session.h"
 
 namespace warren::cluster {
@@ -29,8 +31,15 @@ struct GroupCommands {
 
 class Sessions {
  public:
-  Sessions(const LaneConfig& config, const runtime::Scheduler& clock, Leaders leaders,
-           const NodeStatus& node_status, OutgoingBatches& outgoing);
+  // The parts must outlive the Sessions.
+  struct Parts {
+    const runtime::Scheduler& clock;
+    const NodeStatus& node_status;
+    OutgoingBatches& outgoing;
+    std::function<void(catalog::Command)> define;  // from any lane, without an answer
+  };
+
+  Sessions(const LaneConfig& config, Leaders leaders, Parts parts);
 
   void begin(SessionId session_id);
   void end();  // answers all pending requests
@@ -74,10 +83,12 @@ class Sessions {
               queue_group::Notifications& notifications, Incarnation of_host)
         : locator(group),
           session(group, session_id, config, notifications, of_host),
-          host(of_host) {}
+          host(of_host),
+          recorder(session_id.node, {node_of_local(group), of_host}) {}
     LeaderLocator locator;
     queue_group::QueueSession session;
-    const Incarnation host;     // of the node that hosts a local group
+    const Incarnation host;  // of the node that hosts a local group
+    queue_group::HoldRecorder recorder;
     BootTime heard_at{0};       // the leader's last message
     BootTime leave_at = never;  // set while the leader is known to be replaced
     bool was_attached = false;
@@ -94,6 +105,7 @@ class Sessions {
   Incarnation incarnation_of(NodeId node) const;
   void follow_catalog(GroupId group, QueueLink& link) const;
   void leave_replaced_leader(GroupId group, QueueLink& link, BootTime now) const;
+  void record_held(GroupId group, QueueLink& link, BootTime now);
   bool has_failed(GroupId group) const;
   void refuse_publishes(GroupCommands& given);
   bool turn_catalog(BootTime now);
@@ -104,6 +116,7 @@ class Sessions {
   Leaders leaders_;
   const NodeStatus& node_status_;
   OutgoingBatches& outgoing_;
+  const std::function<void(catalog::Command)> define_;
   std::optional<SessionId> session_id_;
   std::map<GroupId, QueueLink> links_;
   std::unique_ptr<CatalogLink> catalog_link_;

@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "broker/queue/stamp_clock.h"
+#include "broker/queue/transactions/transaction_table.h"
 #include "broker/queue_group/leader/leader_config.h"
 
 namespace warren::queue_group {
@@ -27,7 +28,8 @@ class TransactionWatch {
     if (has_orphans()) next_orphan_check_ = now + timeout / orphan_checks_per_timeout;
     for (const auto& [id, record] : group_.machine().transactions().records())
       if (group_.state.ledger().ended(id.session) ||
-          record.applied.next(timeout_ms(record.step)) <= clock.stamp(now))
+          (!may_be_skipped(record) &&
+           record.applied.next(timeout_ms(record.step)) <= clock.stamp(now)))
         group_.tell(TransactionOverdue{record.step});
   }
 
@@ -35,6 +37,14 @@ class TransactionWatch {
   static constexpr int checks_per_timeout = 5, orphan_checks_per_timeout = 25;
   // A tx.commit is not rolled back sooner than a publish would time out.
   static constexpr std::uint64_t timeouts_per_tx_commit = 3;
+
+  // The primary keeps no decision for a local group that the coordinator did not wait for, and
+  // would answer that the transaction was aborted. The coordinator's session brings the true
+  // result.
+  bool may_be_skipped(const queue::TransactionTable::Record& record) const {
+    return is_local(group_.id) && record.step.action == queue::TransactionAction::prepare &&
+           (record.step.skips_unreachable || record.work.settles.empty());
+  }
 
   std::uint64_t timeout_ms(const queue::TransactionStep& step) const {
     const auto timeout = static_cast<std::uint64_t>(group_.config.transaction_timeout.count());

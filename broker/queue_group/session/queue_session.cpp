@@ -235,7 +235,8 @@ SessionReady QueueSession::turn(BootTime now) {
 }
 
 bool QueueSession::rests() const {
-  return commands_.empty() && requests_.rests() && closings_.empty() && moves_->rests();
+  return commands_.empty() && requests_.rests() && closings_.empty() && moves_->rests() &&
+         commands_.held().queues().empty();
 }
 
 bool QueueSession::idle() const {

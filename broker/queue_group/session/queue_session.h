@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -53,6 +54,14 @@ class QueueSession {
   void await_decided(Ticket ticket, Milliseconds limit, BootTime now);
 
   SessionMoves& moves() { return *moves_; }
+  // For a local group. Its owner passes these to a HoldRecorder before each turn: messages for an
+  // unreachable host are not confirmed until their queues are recorded.
+  HeldQueues& held() { return commands_.held(); }
+  bool has_delivered_held() const { return commands_.has_delivered_held(); }
+  // For queues that were deleted while their host cannot say so.
+  void cancel_consumers(const std::function<bool(QueueId)>& is_deleted) {
+    consumers_.cancel_where(is_deleted);
+  }
 
   void connect(BootTime now);
   void disconnect(NodeId hint);
@@ -64,7 +73,7 @@ class QueueSession {
   // Call after each series of inputs, and every 10 to 100 ms unless rests() is true.
   SessionReady turn(BootTime now);
   session::ClientStream::Phase phase() const { return stream_.phase(); }
-  bool rests() const;  // no command, request or close is pending
+  bool rests() const;  // no command, request, close or held queue is pending
   bool idle() const;   // rests(), and there is no consumer, held message or upload
 
  private:

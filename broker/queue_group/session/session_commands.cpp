@@ -1,10 +1,12 @@
 #include "broker/queue_group/session/session_commands.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "broker/queue_group/codec/command_codec.h"
 #include "broker/queue_group/codec/outcome_codec.h"
+#include "broker/queue_group/session/held_commands.h"
 
 namespace warren::queue_group {
 
@@ -38,7 +40,14 @@ void translate(queue::Settle& settle, Holdings& holdings) {
   settle.messages.erase(kept, settle.messages.end());
 }
 
-// True if the command concerns no upload, and so needs no decision while the host is reachable.
+// Empty if the batch is undecodable, in which case its host applies none of it either.
+std::vector<queue::ClientCommand> commands_in_own_batch(const Bytes& payload, std::size_t count) {
+  Result<DecodedBatch> batch = decode_batch(payload);
+  if (!batch || batch->commands.size() != count) return {};
+  return std::move(batch->commands);
+}
+
+// True if the command concerns no upload and no transaction.
 bool is_ordinary(const queue::ClientCommand& command) {
   const auto* publish = std::get_if<queue::Publish>(&command);
   return publish != nullptr ? !publish->upload : std::holds_alternative<queue::Settle>(command);
@@ -56,6 +65,7 @@ SessionCommands::SessionCommands(const SessionConfig& config, session::ClientStr
 SessionCommands::~SessionCommands() {
   bytes_ = 0;
   share_room();
+  set_held_bytes(0);
 }
 
 // Commands for an unreachable host must not use up the room of commands for other groups.
@@ -67,7 +77,9 @@ void SessionCommands::share_room() {
 // Without a leader nothing progresses, so the age of batches is ignored and only the byte limits
 // apply.
 bool SessionCommands::writable(BootTime now) const {
-  if (host_ == Host::unreachable || bytes_ < config_.undecided_floor) return true;
+  // No message may be dropped to make room before its queue is marked.
+  if (host_ == Host::unreachable) return held_.is_recorded() || held_bytes_ <= held_limit();
+  if (bytes_ < config_.undecided_floor) return true;
   if (bytes_ >= config_.undecided_bytes) return false;
   const PublishRoom* room = config_.publish_room.get();
   if (room != nullptr && room->bytes >= room->limit) return false;
@@ -137,59 +149,48 @@ UndecidedCommand SessionCommands::waiting_for(const queue::ClientCommand& comman
 }
 
 // The uploaded parts of an ended session are lost, and a batch that references one would be applied
-// without that message. Commands that go together are therefore refused together. Likewise, an
-// unreachable host gets all of them or none.
+// without that message. Commands that go together are therefore refused together. A local group
+// refuses such a publish itself.
 void SessionCommands::submit(std::vector<queue::ClientCommand> commands, Together together,
                              BootTime now) {
   if (mix_.on_submit(commands, now))
     if (LightPublishers* light = light_publishers_of(config_)) light->on_publish(now);
   if (together == Together::no && unsent_.empty() && host_ != Host::unreachable && !has_ended() &&
-      std::ranges::all_of(commands, is_ordinary))
+      held_.lost().empty() && std::ranges::all_of(commands, is_ordinary))
     return adopt(std::move(commands), now);
-  NextAction action = NextAction::submitted;
-  if (together == Together::yes)
-    for (const queue::ClientCommand& command : commands)
-      action = std::max(action, next_action_for(command));
+  const bool is_refused =
+      has_ended() ||
+      (together == Together::yes && host_ == Host::none &&
+       std::ranges::any_of(commands, [this](const auto& one) { return lacks_upload(one); }));
+  const std::size_t first = unsent_.size();
   for (queue::ClientCommand& command : commands) {
     UndecidedCommand waiting = waiting_for(command, now);
     waiting.with_next = together == Together::yes && &command != &commands.back();
-    if (together == Together::no && host_ != Host::none) action = next_action_for(command);
-    take(std::move(command), waiting, action, now);
+    if (!is_refused)
+      take(std::move(command), waiting, now);
+    else if (!waiting.told)
+      notifications_.add({waiting.origin, unknown_outcome(waiting)});
+  }
+  if (!held_.lost().empty()) submitted_ -= drop_lost(first);
+  if (host_ != Host::none) track_transactions(first);
+  if (host_ == Host::unreachable) {
+    hold_unsent(first);
+    answer_held(std::span(undecided_.edit_unsent()).subspan(first));
   }
   share_room();
 }
 
-// A small amount of content is buffered for an unreachable host and sent when it returns. The rest
-// is dropped, as everything would be if the host were dead. A large body that has lost a part is
-// dropped too.
-SessionCommands::NextAction SessionCommands::next_action_for(
-    const queue::ClientCommand& command) const {
-  const auto* part = std::get_if<queue::Part>(&command);
+bool SessionCommands::lacks_upload(const queue::ClientCommand& command) const {
   const auto* publish = std::get_if<queue::Publish>(&command);
-  if (part == nullptr && publish == nullptr) return NextAction::submitted;
-  const auto upload = uploads_.find(part != nullptr ? part->upload : publish->upload);
-  const bool has_parts =
-      upload == uploads_.end() ? part != nullptr || !publish->upload : upload->second;
-  if (host_ == Host::none) return has_parts ? NextAction::submitted : NextAction::refused;
-  const bool full = host_ == Host::unreachable && bytes_ >= config_.undecided_floor;
-  return full || !has_parts ? NextAction::dropped : NextAction::submitted;
+  return publish != nullptr && publish->upload && !uploads_.contains(publish->upload);
 }
 
-void SessionCommands::take(queue::ClientCommand&& command, UndecidedCommand waiting,
-                           NextAction action, BootTime now) {
-  if (has_ended() || action == NextAction::refused) {
-    if (!waiting.told) notifications_.add({waiting.origin, unknown_outcome(waiting)});
-    return;
-  }
-  if (waiting.is_content && (host_ == Host::unreachable || action == NextAction::dropped)) {
-    notifications_.add(waiting.outcome_without_host());
-    waiting.told = true;
-    if (action == NextAction::dropped) return drop(command, now);
-  }
+void SessionCommands::take(queue::ClientCommand&& command, const UndecidedCommand& waiting,
+                           BootTime now) {
   if (const auto* part = std::get_if<queue::Part>(&command))
-    uploads_.emplace(part->upload, true);
+    uploads_.insert(part->upload);
   else if (const auto* hold = std::get_if<queue::Hold>(&command))
-    uploads_.emplace(hold->name, true);
+    uploads_.insert(hold->name);
   else if (const auto* drop = std::get_if<queue::DropUpload>(&command))
     uploads_.erase(drop->upload);
   else if (const auto* p = std::get_if<queue::Publish>(&command); p != nullptr && p->upload)
@@ -218,16 +219,6 @@ void SessionCommands::adopt(std::vector<queue::ClientCommand> commands, BootTime
   share_room();
 }
 
-void SessionCommands::drop(const queue::ClientCommand& command, BootTime now) {
-  const auto* part = std::get_if<queue::Part>(&command);
-  const queue::UploadId upload = part ? part->upload : std::get<queue::Publish>(command).upload;
-  if (!upload) return;
-  const auto at = uploads_.emplace(upload, false).first;
-  const bool has_parts = std::exchange(at->second, false);
-  if (part == nullptr) uploads_.erase(at);
-  if (has_parts) submit_silently(queue::DropUpload{{}, upload}, now);
-}
-
 void SessionCommands::submit_silently(queue::ClientCommand command, BootTime now) {
   if (has_ended()) return;
   UndecidedCommand waiting = waiting_for(command, now);
@@ -237,8 +228,8 @@ void SessionCommands::submit_silently(queue::ClientCommand command, BootTime now
 
 void SessionCommands::drop_uploads(std::uint64_t key, BootTime now) {
   for (auto at = uploads_.lower_bound(queue::upload_of(key, 0));
-       at != uploads_.end() && queue::channel_of(at->first) == key; at = uploads_.erase(at))
-    submit_silently(queue::DropUpload{{}, at->first}, now);
+       at != uploads_.end() && queue::channel_of(*at) == key; at = uploads_.erase(at))
+    submit_silently(queue::DropUpload{{}, *at}, now);
 }
 
 // Batches are made only once the session is attached, because until then the messages of a waiting
@@ -247,7 +238,11 @@ void SessionCommands::drop_uploads(std::uint64_t key, BootTime now) {
 void SessionCommands::make_batches(CatalogIndex catalog_index, Holdings& holdings, BootTime now) {
   if (stream_.phase() != Phase::flowing) return;
   std::span left(unsent_);
-  while (!left.empty() && !stream_.full()) {
+  // The commands that were held may be many times more than a group's window.
+  const auto is_paced = [this] {
+    return held_bytes_ > 0 && stream_.sender().retained_bytes() >= config_.undecided_bytes;
+  };
+  while (!left.empty() && !stream_.full() && !is_paced()) {
     std::size_t count = 0, bytes = 0;
     for (bool together = false; count < left.size() && (bytes < config_.batch_bytes || together);
          ++count) {
@@ -258,7 +253,8 @@ void SessionCommands::make_batches(CatalogIndex catalog_index, Holdings& holding
     }
     const auto commands = left.first(count);
     Bytes batch = compressor_.process(encode_batch(catalog_index, commands), commands);
-    undecided_.send(stream_.submit(std::move(batch)), count, now);
+    const BatchNumber number = stream_.submit(batch);
+    undecided_.send(number, count, std::move(batch), now);
     left = left.subspan(count);
   }
   unsent_.erase(unsent_.begin(), unsent_.end() - std::ssize(left));
@@ -268,15 +264,17 @@ void SessionCommands::make_batches(CatalogIndex catalog_index, Holdings& holding
 void SessionCommands::decide(const UndecidedCommand& command, queue::Outcome outcome) {
   ++decided_;
   bytes_ -= command.bytes;
+  if (command.held_bytes > 0) set_held_bytes(held_bytes_ - command.held_bytes);
   if (!command.told) notifications_.add({command.origin, outcome});
 }
 
 queue::Outcome SessionCommands::unknown_outcome(const UndecidedCommand& command) const {
-  if (host_ == Host::gone) return command.outcome_without_host().outcome;
+  if (host_ == Host::gone) return command.outcome_without_host();
   return {queue::OutcomeCode::session_ended, 0};
 }
 
 void SessionCommands::on_decided(const session::Decided& decided, BootTime now) {
+  const Bytes payload = held_bytes_ > 0 ? undecided_.oldest_payload() : Bytes();
   const std::vector<UndecidedCommand> commands = undecided_.take_batch(decided.number, now);
   // The bytes are absent if the session ended first, and undecodable if the state machine could not
   // decode the batch.
@@ -284,8 +282,14 @@ void SessionCommands::on_decided(const session::Decided& decided, BootTime now) 
   if (decided.octets)
     if (auto known = decode_outcomes(*decided.octets, commands.size()))
       outcomes = std::move(*known);
+  for (std::size_t i = outcomes.size(); i < commands.size(); ++i)
+    outcomes.push_back(unknown_outcome(commands[i]));
+  if (decided.octets && held_bytes_ > 0 &&
+      std::ranges::any_of(commands, &UndecidedCommand::is_held))
+    report_refusals(commands_in_own_batch(payload, commands.size()), commands, outcomes, held_);
   for (std::size_t i = 0; i < commands.size(); ++i)
-    decide(commands[i], outcomes.empty() ? unknown_outcome(commands[i]) : outcomes[i]);
+    decide(commands[i], outcomes[i]);
+  prepares_.on_decided(decided_);
   share_room();
 }
 
@@ -303,17 +307,133 @@ void SessionCommands::on_ended() {
 
 // A command that times out stays queued: it may still be committed, and nothing may overtake it.
 void SessionCommands::tick(BootTime now) {
-  if (host_ == Host::reachable || host_ == Host::unreachable) {
-    const bool was_lost = host_ == Host::unreachable;
-    const bool lost = watch_.is_lost(was_lost, stream_.phase(), config_, now) && !empty();
-    host_ = lost ? Host::unreachable : Host::reachable;
-    if (lost && !was_lost)
-      for (const queue::CommandOutcome& outcome : undecided_.take_content())
-        notifications_.add(outcome);
-    share_room();
-  }
+  if (host_ == Host::reachable || host_ == Host::unreachable) watch_host(now);
   for (const queue::CommandOutcome& outcome : undecided_.take_due(now))
     notifications_.add(outcome);
+}
+
+void SessionCommands::watch_host(BootTime now) {
+  const bool was_lost = host_ == Host::unreachable;
+  const bool lost = watch_.is_lost(was_lost, stream_.phase(), config_, now) && !empty();
+  host_ = lost ? Host::unreachable : Host::reachable;
+  if (lost && !was_lost) hold_all();
+  if (lost) held_through_ = submitted_;
+  if (lost && (std::exchange(answered_marks_, held_.recorded()) != held_.recorded() || !was_lost)) {
+    undecided_.for_each_batch([this](const Bytes&, auto& commands) { answer_held(commands); });
+    answer_held(undecided_.edit_unsent());
+  }
+  // A quarter of the limit is freed as well, because choosing the queues reads all commands.
+  if (lost && held_.is_recorded() && held_bytes_ > held_limit()) {
+    const std::uint64_t needed = held_bytes_ - std::min(held_bytes_, held_limit() / 4 * 3);
+    for (const QueueId queue : choose_queues_to_lose(unsent_, undecided_.edit_unsent(), needed))
+      held_.lose(queue, HeldQueues::Cause::overflow);
+    decided_ += drop_lost(0);
+  }
+  share_room();
+}
+
+void SessionCommands::track_transactions(std::size_t first) {
+  using Action = queue::TransactionAction;
+  std::size_t begun = first;
+  for (std::size_t i = first; i < unsent_.size(); ++i) {
+    const auto* step = std::get_if<queue::TransactionStep>(&unsent_[i]);
+    if (step == nullptr) continue;
+    if (step->action == Action::begin) begun = i;
+    if (step->action == Action::commit || step->action == Action::abort)
+      prepares_.end_after(step->id, submitted_);
+    if (step->action != Action::prepare) continue;
+    OpenPrepares::Prepare prepare{.skips_unreachable = step->skips_unreachable};
+    for (std::size_t item = begun; item < i && prepare.skips_unreachable; ++item)
+      std::ranges::copy(targets_of(unsent_[item]), std::back_inserter(prepare.queues));
+    prepares_.add(step->id, std::move(prepare));
+  }
+}
+
+// The commands of a batch wait for the same marks, because the answer to any publish of a
+// transaction lets its coordinator continue.
+void SessionCommands::hold_all() {
+  undecided_.for_each_batch([this](const Bytes& payload, std::vector<UndecidedCommand>& waiting) {
+    const auto commands = commands_in_own_batch(payload, waiting.size());
+    for (std::size_t i = 0; i < commands.size(); ++i)
+      hold(commands[i], waiting[i]);
+    for (UndecidedCommand& one : waiting) {
+      one.needs_marks = static_cast<std::uint32_t>(held_.queues().size());
+      one.is_content &= !commands.empty();
+    }
+  });
+  hold_unsent(0);
+}
+
+void SessionCommands::hold_unsent(std::size_t first) {
+  const auto waiting = std::span(undecided_.edit_unsent()).subspan(first);
+  for (std::size_t i = 0; i < waiting.size(); ++i) {
+    queue::ClientCommand& command = unsent_[first + i];
+    if (waiting[i].held_bytes == 0) detach_content(command);
+    if (auto* publish = std::get_if<queue::Publish>(&command))
+      publish->names_refusers |= publish->queues.size() > 1;
+    hold(command, waiting[i]);
+  }
+  for (UndecidedCommand& one : waiting)
+    one.needs_marks = static_cast<std::uint32_t>(held_.queues().size());
+  held_through_ = submitted_;
+}
+
+void SessionCommands::hold(const queue::ClientCommand& command, UndecidedCommand& waiting) {
+  if (waiting.held_bytes == 0) {
+    waiting.held_bytes = held_size_of(command);
+    set_held_bytes(held_bytes_ + waiting.held_bytes);
+  }
+  if (waiting.is_content) held_.add(targets_of(command));
+  const auto* step = std::get_if<queue::TransactionStep>(&command);
+  OpenPrepares::Prepare* prepare = step == nullptr ? nullptr : prepares_.find(step->id);
+  if (prepare == nullptr) return;
+  prepare->is_held |= step->action == queue::TransactionAction::prepare;
+  // The primary will forget its decision, and only this step can then tell the host about it.
+  if (step->action == queue::TransactionAction::commit && prepare->skips_unreachable) {
+    held_.add(prepare->queues);
+    waiting.is_content = true;
+  }
+}
+
+// Only a queue that has a prepared message can confirm its commit.
+void SessionCommands::answer_held(std::span<UndecidedCommand> commands) {
+  for (UndecidedCommand& one : commands) {
+    if (!one.is_content || one.told || one.needs_marks > held_.recorded()) continue;
+    one.told = one.is_held = true;
+    notifications_.add({one.origin, one.is_commit ? one.outcome_without_host() : held_outcome});
+  }
+}
+
+std::size_t SessionCommands::drop_lost(std::size_t first) {
+  const std::size_t before = unsent_.size();
+  const Dropped dropped = drop_commands_for(held_.lost(), unsent_, undecided_.edit_unsent(), first);
+  undecided_.on_unsent_removed(first);
+  for (const auto& [command, outcome] : dropped.commands) {
+    bytes_ -= command.bytes;
+    if (command.held_bytes > 0) set_held_bytes(held_bytes_ - command.held_bytes);
+    if (!command.told) notifications_.add({command.origin, outcome});
+  }
+  for (const queue::TransactionId& id : dropped.transactions)
+    prepares_.erase(id);
+  return before - unsent_.size();
+}
+
+void SessionCommands::set_held_bytes(std::uint64_t bytes) {
+  const std::uint64_t before = std::exchange(held_bytes_, bytes);
+  config_.held_room->bytes += bytes - before;
+  if (before == 0 && bytes > 0) ++config_.held_room->sessions;
+  if (before > 0 && bytes == 0) --config_.held_room->sessions;
+}
+
+// A session may use what the others leave, and can always claim an equal share.
+std::uint64_t SessionCommands::held_limit() const {
+  const std::uint64_t limit = config_.held_bytes, others = config_.held_room->bytes - held_bytes_;
+  return std::max(limit - std::min(limit, others),
+                  limit / std::max<std::uint64_t>(config_.held_room->sessions, 1));
+}
+
+bool SessionCommands::has_delivered_held() const {
+  return host_ != Host::unreachable && decided_ >= held_through_ && !prepares_.has_held();
 }
 
 }  // namespace warren::queue_group

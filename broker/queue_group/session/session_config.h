@@ -1,7 +1,8 @@
 // The bounds of a QueueSession, each from the configuration. Plain values; PublishRoom: one
-// reactor.
+// reactor; HeldRoom: any thread.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -19,6 +20,11 @@ struct PublishRoom {
   const std::uint64_t limit;
   std::uint64_t bytes = 0;
   std::shared_ptr<LightPublishers> light_publishers;  // of the node; null: assumed to be active
+};
+
+// What the sessions of one node hold together for unreachable hosts.
+struct HeldRoom {
+  std::atomic<std::uint64_t> bytes = 0, sessions = 0;
 };
 
 struct SessionConfig {
@@ -40,6 +46,9 @@ struct SessionConfig {
   // first, or it said nothing for the second.
   Milliseconds without_path{250};
   Milliseconds without_word{2500};
+  // The node's limit on the memory of commands for such hosts. Above it, queues are deleted.
+  std::uint64_t held_bytes = 48u << 20;
+  std::shared_ptr<HeldRoom> held_room = std::make_shared<HeldRoom>();
   session::ClientLimits stream;
 };
 

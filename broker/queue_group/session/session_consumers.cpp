@@ -362,6 +362,14 @@ void SessionConsumers::on_gone(ConsumerNumber number) {
         {gone.mapped().consumer.channel, notification::Cancelled{number}});
 }
 
+void SessionConsumers::cancel_where(const std::function<bool(QueueId)>& is_deleted) {
+  std::vector<ConsumerNumber> gone;
+  for (const auto& [number, one] : consumers_)
+    if (one.is_active() && is_deleted(one.consumer.queue)) gone.push_back(number);
+  for (const ConsumerNumber number : gone)
+    on_gone(number);
+}
+
 bool SessionConsumers::on_event(StreamEvent event, BootTime now) {
   if (auto* handed = std::get_if<HandedOut>(&event))
     return take_whole(handed->deliveries) || take(std::move(handed->deliveries), now);

@@ -54,6 +54,7 @@ class SessionConsumers {
   // Returns false if a delivery was lost in transit, so the session must attach again.
   bool on_event(StreamEvent event, BootTime now);
   void on_ended();
+  void cancel_where(const std::function<bool(QueueId)>& is_deleted);  // as the leader would
   // --- For SessionMoves.
   std::vector<queue::Consumer> of_queue(QueueId queue) const;  // the active ones
   // Until unpark(), the leader cannot cancel the queue's consumers or refuse its messages.

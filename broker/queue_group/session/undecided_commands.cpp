@@ -7,9 +7,10 @@
 
 namespace warren::queue_group {
 
-void UndecidedCommands::send(BatchNumber number, std::size_t count, BootTime now) {
+void UndecidedCommands::send(BatchNumber number, std::size_t count, Bytes payload, BootTime now) {
   const auto end = unsent_.begin() + static_cast<std::ptrdiff_t>(count);
-  Batch batch{number, now, {unsent_.begin(), end}, std::min(unsent_undue_, count)};
+  Batch batch{
+      number, now, std::move(payload), {unsent_.begin(), end}, std::min(unsent_undue_, count)};
   unsent_undue_ -= batch.undue;
   unsent_.erase(unsent_.begin(), end);
   sent_.push_back(std::move(batch));
@@ -54,21 +55,6 @@ std::vector<queue::CommandOutcome> UndecidedCommands::take_due(BootTime now) {
   }
   take_due(unsent_, unsent_undue_, now, due);
   return due;
-}
-
-void UndecidedCommands::take_content(Commands& commands,
-                                     std::vector<queue::CommandOutcome>& answered) {
-  for (UndecidedCommand& command : commands)
-    if (command.is_content && !std::exchange(command.told, true))
-      answered.push_back(command.outcome_without_host());
-}
-
-std::vector<queue::CommandOutcome> UndecidedCommands::take_content() {
-  std::vector<queue::CommandOutcome> answered;
-  for (Batch& batch : sent_)
-    take_content(batch.commands, answered);
-  take_content(unsent_, answered);
-  return answered;
 }
 
 }  // namespace warren::queue_group

@@ -4,6 +4,8 @@
 #include <tuple>
 #include <variant>
 
+#include "broker/queue_group/session/held_queues.h"
+
 namespace warren::service {
 
 namespace {
@@ -13,8 +15,6 @@ namespace {
 constexpr std::uint64_t commit_tag_actions = 8, commit_tag_groups = 1u << 16;
 // As long as a publish waits for a silent host (queue_group::SessionConfig::without_word).
 constexpr Milliseconds commit_host_timeout{2500};
-// The steps of this many commits exceed what a session keeps of messages for an unreachable host.
-constexpr std::size_t max_skipped_prepares = 2048;
 constexpr char commit_too_slow[] = "the cluster did not answer in time";
 
 const char* reason_of_refusal(queue::TransactionRefusal refusal) {
@@ -102,7 +102,6 @@ void CommitCoordinator::commit(SessionId self, GroupCommands commands, OnCommit 
   const auto primary = choose_primary(commands);
   job.primary = primary->first;
   job.unsent = std::move(commands);
-  omit_overfull_hosts(job);
   for (const auto& [group, list] : job.unsent) {
     if (group != job.primary) job.secondaries.push_back(group);
     if (options.window_items > 0 && job.unsent.size() > 1)
@@ -117,17 +116,6 @@ bool CommitCoordinator::may_skip(const Job& job, GroupId group,
   return is_local(group) &&
          (job.options.skips_unreachable ||
           (job.options.skips_hosts && std::ranges::none_of(commands, is_settle_command)));
-}
-
-// A session keeps every step for an unreachable host, although it drops further messages.
-void CommitCoordinator::omit_overfull_hosts(Job& job) {
-  for (const auto& [group, tags] : skipped_prepares_) {
-    if (tags.size() < max_skipped_prepares || group == job.primary) continue;
-    const auto found = std::ranges::find(job.unsent, group, &GroupCommands::value_type::first);
-    if (found == job.unsent.end() || !may_skip(job, group, found->second)) continue;
-    undo(group, std::move(found->second));
-    job.unsent.erase(found);
-  }
 }
 
 void CommitCoordinator::undo(GroupId group, std::vector<queue::ClientCommand> commands) {
@@ -178,7 +166,6 @@ void CommitCoordinator::recover(GroupId group, const queue::TransactionStep& ste
   job.recovers = group;
   if (step.action == Action::decide) {
     job.secondaries = step.secondaries;
-    job.options.skips_unreachable = step.skips_unreachable;
     job.options.is_partial = step.is_partial;
     return send_steps(job, Action::commit, job.secondaries);
   }
@@ -212,7 +199,7 @@ void CommitCoordinator::send_work(Job& job, GroupId group) {
   if (job.phase == Action::decide) last.secondaries = job.secondaries;
   for (GroupId skipped : job.skipped)
     std::erase(last.secondaries, skipped);
-  // A publish to an unreachable host is answered with queue_gone, whereas a step waits.
+  // A publish to an unreachable host is answered once it is held, whereas a step waits.
   const bool is_optional = may_skip(job, group, commands);
   const queue::Origin ignored{key_, 0};
   for (queue::ClientCommand& command : commands)
@@ -235,7 +222,7 @@ void CommitCoordinator::send_steps(Job& job, Action action, std::span<const Grou
     std::erase(job.awaited, skipped);
   for (GroupId group : groups)
     groups_.submit(group, {queue::ClientCommand(step_of(job, group))});
-  if (action == Action::commit && (job.options.skips_unreachable || job.options.skips_hosts) &&
+  if (action == Action::commit && job.options.skips_hosts &&
       std::ranges::any_of(job.awaited, is_local)) {
     job.host_timer = std::make_unique<runtime::Timer>(reactor_);
     job.host_timer->start(commit_host_timeout, [this, &job] { skip_hosts(job); });
@@ -261,21 +248,18 @@ void CommitCoordinator::abort(Job& job, const CommitResult& result) {
 
 void CommitCoordinator::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
   for (const auto& [origin, outcome] : outcomes) {
-    for (auto& [host, tags] : skipped_prepares_)
-      tags.erase(origin.tag);
     const auto found = jobs_.find(origin.tag / commit_tag_actions / commit_tag_groups);
     if (found == jobs_.end()) continue;
     Job& job = found->second;
     const auto action = static_cast<Action>(origin.tag % commit_tag_actions);
     const std::uint64_t index = origin.tag / commit_tag_actions % commit_tag_groups;
     const GroupId group = index < job.secondaries.size() ? job.secondaries[index] : job.primary;
-    const bool is_unreachable = action == Action::begin && job.phase == Action::prepare &&
-                                outcome.code == queue::OutcomeCode::queue_gone;
+    const bool is_unreachable =
+        job.phase == Action::prepare &&
+        (outcome == queue_group::held_outcome ||
+         (action == Action::begin && outcome.code == queue::OutcomeCode::queue_gone));
     if ((action != job.phase && !is_unreachable) || std::erase(job.awaited, group) == 0) continue;
-    if (is_unreachable) {
-      job.skipped.push_back(group);
-      skipped_prepares_[group].insert(origin_of(job, group, Action::prepare).tag);
-    }
+    if (is_unreachable) job.skipped.push_back(group);
     advance(job, outcome);
     erase_if_finished(job);
   }
@@ -329,12 +313,10 @@ void CommitCoordinator::finish_commit(Job& job) {
   answer_committed(job);
 }
 
-// With skips_unreachable, the commit is forgotten: a host that returns applies it, unless it has
-// rolled its work back first. Otherwise the decision is kept, and only the client stops waiting.
+// The decision is kept for the hosts, and only the client stops waiting.
 void CommitCoordinator::skip_hosts(Job& job) {
   if (job.phase != Action::commit) return;
   job.has_waited_for_hosts = true;
-  if (job.options.skips_unreachable) std::erase_if(job.awaited, is_local);
   finish_commit(job);
   erase_if_finished(job);
 }

@@ -58,7 +58,6 @@ class CommitCoordinator final : private GroupSink {
   Job& add_job();
   static bool may_skip(const Job& job, GroupId group,
                        const std::vector<queue::ClientCommand>& commands);
-  void omit_overfull_hosts(Job& job);
   void undo(GroupId group, std::vector<queue::ClientCommand> commands);
   void start(Job& job);
   void start_waiting();
@@ -86,8 +85,6 @@ class CommitCoordinator final : private GroupSink {
   std::set<std::pair<GroupId, queue::TransactionId>> recovering_;
   CommitWindow window_;
   std::set<std::uint64_t> waiting_;  // the jobs that have no room in the window
-  // The tags of the prepare steps that each skipped group has yet to answer.
-  std::map<GroupId, std::set<std::uint64_t>> skipped_prepares_;
 };
 
 }  // namespace warren::service

@@ -49,8 +49,8 @@ struct CommitOptions {
   // level 4, and that at most one group gets prepared or restored messages, or decisions on them.
   bool allows_partial = false;
   bool is_partial = false;  // from the start. REQUIRES: allows_partial
-  // Transient queues on an unreachable or dead node miss their messages, and the commit succeeds.
-  // It still waits for a node on which it settles messages.
+  // The commit does not wait for the transient queues of an unreachable node, whose messages are
+  // held. It still waits for a node on which it settles messages.
   bool skips_hosts = false;
   // The same even if the commit settles messages there, and the decision is not kept for that node.
   bool skips_unreachable = false;

@@ -220,7 +220,7 @@ awaitable<Result<void>> MessageMover::commit(const std::vector<Copy>& copies) {
     else if (outcomes[i] == Code::rejected)
       skip(fmt::format("Queue '{}' is full.", copies[i].destination));
     else if (outcomes[i] == Code::queue_gone)
-      skip(fmt::format("Queue '{}' is deleted or unreachable.", copies[i].destination));
+      skip(fmt::format("Queue '{}' is deleted.", copies[i].destination));
     else
       result = move_not_confirmed();
   }

@@ -3,10 +3,16 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <deque>
+#include <optional>
+#include <string>
 #include <variant>
+#include <vector>
 
 #include "broker/base/bytes.h"
+#include "broker/catalog/held_marks.h"
+#include "broker/queue_group/session/hold_recorder.h"
 #include "tests/support/catalog_fixture.h"
 #include "tests/unit/broker/queue_group/program.h"
 
@@ -19,7 +25,9 @@ using namespace std::chrono_literals;
 class LocalGroupTest : public ::testing::Test {
  protected:
   void be_born() {
+    fixture.run(catalog::RaiseLevel{level});
     life = fixture.run(catalog::RegisterNode{"node2", NodeId(2), DiskId(2), ""}).incarnation;
+    recorder.emplace(NodeId(1), SessionId{NodeId(2), life});
     setting.catalog = fixture.snapshot();
     const auto send = [this](GroupId, session::ToClient one) { sent.push_back(std::move(one)); };
     group = std::make_unique<LocalGroup>(SessionId{NodeId(2), life}, send, setting,
@@ -29,8 +37,9 @@ class LocalGroupTest : public ::testing::Test {
     SessionId session{NodeId(1), fixture.incarnation()};
     return std::make_unique<Program>(session, config, front, host);
   }
-  QueueId declare() {
+  QueueId declare(catalog::Arguments arguments = {}) {
     catalog::DeclareQueue declare;
+    declare.arguments = std::move(arguments);
     declare.vhost = "/";
     declare.name = "q" + std::to_string(fixture.index().value);
     declare.node = NodeId(2);
@@ -50,19 +59,34 @@ class LocalGroupTest : public ::testing::Test {
                       std::uint64_t octets = 0) {
     client.submit({ClientCommand(naming(queue, upload, octets))}, now);
   }
-  void part(Program& client, UploadId upload) const {
+  void part(Program& client, UploadId upload, QueueId queue) const {
     const Bytes octets = Bytes::copy_of(std::string(600, 'x'));
     Part part;
     part.upload = upload;
+    part.queues.push_back(queue);
     part.octets.owner = octets.owner();
     part.octets.body = octets.view();
     client.submit({ClientCommand(part)}, now);
   }
+  // As cluster::Sessions does it. The catalog applies each command at once, if it has a quorum.
+  void turn(Program& client) {
+    for (int round = 0; round < 3; ++round) {
+      auto work =
+          recorder->turn(client.held(), client.has_delivered_held(), *fixture.snapshot(), now);
+      for (const catalog::Command& command : work.commands)
+        if (has_quorum) fixture.run(command);
+      catalog_commands += work.commands.size();
+      client.turn(now);
+    }
+  }
+  bool exists(QueueId queue) const { return fixture.snapshot()->queue(queue) != nullptr; }
+  std::size_t marks() const { return fixture.snapshot()->parameters().all().size(); }
+  void end_holder() { fixture.run(catalog::NodeDead{NodeId(1), fixture.incarnation()}); }
   // Time passes for the client alone, in its usual steps.
   void wait(Program& client, Milliseconds time) {
     for (const BootTime end = now + BootTime(time); now < end;) {
       now += 50ms;
-      client.turn(now);
+      turn(client);
     }
   }
   std::size_t ready(QueueId queue) const {
@@ -70,7 +94,7 @@ class LocalGroupTest : public ::testing::Test {
   }
   void settle(Program& client, Told& front) {
     for (int i = 0; i < 10; ++i) {
-      client.turn(now);
+      turn(client);
       for (auto& message : std::exchange(front.to_host, {}))
         group->on_message(std::move(message), now);
       group->turn(now);
@@ -87,7 +111,14 @@ class LocalGroupTest : public ::testing::Test {
   CatalogFixture fixture;
   SessionConfig config;
   std::deque<session::ToClient> sent;
-  LeaderSetting setting{{}, [](GroupId, const Event&) {}};
+  std::size_t overdue = 0;
+  LeaderSetting setting{{}, [this](GroupId, const Event& event) {
+                          overdue += std::holds_alternative<TransactionOverdue>(event) ? 1 : 0;
+                        }};
+  catalog::Level level = catalog::held_marks_level;
+  std::optional<HoldRecorder> recorder;
+  bool has_quorum = true;
+  std::size_t catalog_commands = 0;
   Incarnation life;
   std::unique_ptr<LocalGroup> group;
 };
@@ -127,6 +158,48 @@ class LostHostTest : public LocalGroupTest {
     client->disconnect(NodeId());
     publish(*client, queue, now);
     wait(*client, 300ms);
+  }
+  void come_back() {
+    client->connect(now);
+    settle(*client, front);
+  }
+  void publish_many(QueueId to, int count) {
+    for (int i = 0; i < count; ++i) {
+      EXPECT_TRUE(client->writable());
+      publish(*client, to, now);
+      turn(*client);
+    }
+  }
+  std::size_t confirmed() const {
+    return static_cast<std::size_t>(std::ranges::count_if(front.outcomes, [](const auto& one) {
+      return one.outcome.code == OutcomeCode::ok || one.outcome.code == OutcomeCode::queue_gone;
+    }));
+  }
+  QueueId declare_limited(const std::string& length) {
+    return declare({{"x-max-length", "long", length}, {"x-overflow", "longstr", "reject-publish"}});
+  }
+  TransactionStep step(TransactionAction action, std::uint64_t number) const {
+    const TransactionId id{{NodeId(1), fixture.incarnation()}, number};
+    return {.action = action, .id = id, .primary = GroupId(1)};
+  }
+  // As a coordinator that need not wait for the host does it.
+  void prepare(std::uint64_t number, const std::vector<QueueId>& queues, bool is_mqtt = false) {
+    std::vector<ClientCommand> commands{TransactionStep()};
+    for (const QueueId to : queues) {
+      Publish one = naming(to, {}, 0);
+      one.origin.tag = 1;
+      commands.emplace_back(one);
+    }
+    TransactionStep last = step(TransactionAction::prepare, number);
+    last.items = queues.size();
+    last.skips_unreachable = is_mqtt;
+    commands.emplace_back(last);
+    client->submit_whole(std::move(commands), now);
+    turn(*client);
+  }
+  void commit(std::uint64_t number) {
+    client->submit({ClientCommand(step(TransactionAction::commit, number))}, now);
+    turn(*client);
   }
 
   Told front;
@@ -231,7 +304,7 @@ TEST_F(LostHostTest, PublishersDoNotWaitForAHostWithoutAPath) {
   EXPECT_EQ(front.outcomes.size(), 0u);
   wait(*client, 100ms);
   ASSERT_EQ(front.outcomes.size(), 1u);
-  EXPECT_EQ(front.outcomes[0].outcome.code, OutcomeCode::queue_gone);
+  EXPECT_EQ(front.outcomes[0].outcome, held_outcome);
   publish(*client, queue, now);
   int closed = 0;
   client->close(1, [&] { ++closed; }, now);
@@ -265,70 +338,262 @@ TEST_F(LostHostTest, ANodeThatHungDoesNotTakeOthersForLost) {
   EXPECT_EQ(front.outcomes.size(), 0u);
 }
 
-TEST_F(LostHostTest, WhatIsHeldForALostHostIsBoundedAndTakesNobodysRoom) {
+TEST_F(LostHostTest, HeldMessagesTakeNobodysRoomAndAllArrive) {
   config.undecided_floor = 1000;
   config.publish_room = std::make_shared<PublishRoom>(500);
   meet();
   lose();
+  publish_many(queue, 100);
   EXPECT_EQ(config.publish_room->bytes, 0u);
-  for (int i = 0; i < 100; ++i) {
-    EXPECT_TRUE(client->writable());
-    publish(*client, queue, now);
+  EXPECT_EQ(confirmed(), 101u);
+  EXPECT_EQ(catalog_commands, 1u);
+
+  come_back();
+  EXPECT_EQ(ready(queue), 101u);
+  EXPECT_TRUE(client->idle());
+  EXPECT_EQ(config.publish_room->bytes, 0u);
+  EXPECT_EQ(config.held_room->bytes, 0u);
+  EXPECT_EQ(marks(), 0u);
+  end_holder();
+  EXPECT_TRUE(exists(queue));
+}
+
+TEST_F(LostHostTest, NothingIsConfirmedBeforeItsQueueIsMarked) {
+  meet();
+  const QueueId second = declare();
+  lose();
+  has_quorum = false;
+  publish(*client, second, now);
+  wait(*client, 1s);
+  EXPECT_EQ(confirmed(), 1u);
+  has_quorum = true;
+  wait(*client, 2s);
+  EXPECT_EQ(confirmed(), 2u);
+}
+
+TEST_F(LostHostTest, TheHoldersEndDeletesOnlyTheQueuesThatItHeldMessagesFor) {
+  meet();
+  const QueueId served = declare(), in_a_batch = declare();
+  publish(*client, served, now);
+  settle(*client, front);
+  publish(*client, in_a_batch, now);
+  turn(*client);
+  lose();
+  ASSERT_EQ(confirmed(), 3u);
+  fixture.run(catalog::RegisterNode{"node1", NodeId(1), DiskId(1), ""});
+  EXPECT_FALSE(exists(queue));
+  EXPECT_FALSE(exists(in_a_batch));
+  EXPECT_TRUE(exists(served));
+  EXPECT_EQ(marks(), 0u);
+}
+
+TEST_F(LostHostTest, TheHostsEndRemovesTheMarks) {
+  meet();
+  lose();
+  ASSERT_EQ(marks(), 1u);
+  fixture.run(catalog::NodeDead{NodeId(2), life});
+  EXPECT_EQ(marks(), 0u);
+}
+
+TEST_F(LostHostTest, AMarkThatArrivesAfterTheHostsEndIsRemoved) {
+  meet();
+  client->held().add({&queue, 1});
+  const auto late = recorder->turn(client->held(), false, *fixture.snapshot(), now);
+  fixture.run(catalog::NodeDead{NodeId(2), life});
+  fixture.run(late.commands.at(0));
+  fixture.run(recorder->on_host_gone().value());
+  EXPECT_EQ(marks(), 0u);
+}
+
+TEST_F(LostHostTest, AWideFanoutIsMarkedInPieces) {
+  meet();
+  lose();
+  Publish wide;
+  for (int i = 0; i < 1100; ++i)
+    wide.queues.push_back(declare());
+  client->submit({ClientCommand(wide)}, now);
+  turn(*client);
+  EXPECT_EQ(confirmed(), 2u);
+  EXPECT_EQ(marks(), 2u);
+  end_holder();
+  for (const QueueId one : wide.queues)
+    ASSERT_FALSE(exists(one));
+}
+
+TEST_F(LostHostTest, BelowLevel6MessagesAreHeldWithoutMarks) {
+  level = catalog::Level(5);
+  meet();
+  lose();
+  EXPECT_EQ(confirmed(), 1u);
+  EXPECT_EQ(catalog_commands, 0u);
+  fixture.run(catalog::RaiseLevel{catalog::held_marks_level});
+  turn(*client);
+  EXPECT_EQ(marks(), 1u);
+}
+
+TEST_F(LostHostTest, AnOverflowDeletesTheQueueThatTakesTheMost) {
+  config.held_bytes = 20'000;
+  meet();
+  const QueueId flooded = declare();
+  lose();
+  for (int i = 0; i < 5; ++i) {
+    publish_many(flooded, 40);
+    publish_many(queue, 1);
+    EXPECT_LE(config.held_room->bytes, config.held_bytes);
   }
-  client->turn(now);
-  EXPECT_EQ(front.outcomes.size(), 101u);
+  EXPECT_EQ(confirmed(), 206u);
+  EXPECT_FALSE(exists(flooded));
 
-  client->connect(now);
-  settle(*client, front);
-  EXPECT_GT(ready(queue), 10u);
-  EXPECT_LT(ready(queue), 20u);
+  come_back();
+  EXPECT_TRUE(exists(queue));
+  EXPECT_EQ(ready(queue), 6u);
+  EXPECT_EQ(group->replica().state().machine().find(flooded), nullptr);
   EXPECT_TRUE(client->idle());
-  EXPECT_EQ(config.publish_room->bytes, 0u);
+  EXPECT_EQ(marks(), 0u);
 }
 
-TEST_F(LostHostTest, OfATransactionALostHostGetsAllOrNothing) {
-  config.undecided_floor = 1000;
+TEST_F(LostHostTest, AQueueThatHasLostAMessageStaysMarkedUntilItIsDeleted) {
+  config.held_bytes = 20'000;
   meet();
   lose();
-  Publish one;
-  one.queues.push_back(queue);
-  for (int i = 0; i < 2; ++i)
-    client->submit_whole(std::vector<ClientCommand>(30, one), now);
-  client->turn(now);
-  EXPECT_EQ(front.outcomes.size(), 61u);
-  client->connect(now);
+  has_quorum = false;
+  publish_many(queue, 100);
+  come_back();
+  publish_many(queue, 1);
   settle(*client, front);
-  EXPECT_EQ(ready(queue), 31u);
+  EXPECT_EQ(group->replica().state().machine().find(queue), nullptr);
+  ASSERT_TRUE(exists(queue));
+  end_holder();
+  EXPECT_FALSE(exists(queue));
 }
 
-// Nor its last ones: not even if it is back before they come. Nobody is nacked for it, for all
-// others have the message.
-TEST_F(LostHostTest, OfALargeBodyALostHostGetsAllPartsOrNone) {
-  config.undecided_floor = 1000;
+TEST_F(LostHostTest, AnotherHostsFloodLeavesAnEqualShare) {
+  config.held_bytes = 40'000;
+  config.held_room->bytes = 40'000;
+  config.held_room->sessions = 1;
   meet();
   lose();
-  const UploadId whole = upload_of(1, 1), broken = upload_of(1, 2);
-  part(*client, whole);
-  publish(*client, queue, now, whole, 600);
-  part(*client, broken);
-  part(*client, broken);
-  client->turn(now);
-  EXPECT_EQ(front.outcomes.size(), 5u);
-  client->connect(now);
-  settle(*client, front);
-  EXPECT_EQ(ready(queue), 2u);
-  EXPECT_EQ(group->replica().state().machine().large_bodies().upload_count(), 0u);
+  publish_many(queue, 10);
+  EXPECT_TRUE(exists(queue));
+  publish_many(queue, 50);
+  EXPECT_FALSE(exists(queue));
+}
 
-  part(*client, broken);
-  publish(*client, queue, now, broken, 1800);
-  client->submit_whole({ClientCommand(naming(queue, upload_of(1, 3), 600))}, now);
+TEST_F(LostHostTest, AQueueThatRefusesAHeldMessageIsDeleted) {
+  meet();
+  const QueueId full = declare_limited("1"), roomy = declare_limited("9");
+  lose();
+  Publish to_all;
+  to_all.queues = {queue, full, roomy};
+  client->submit({to_all, to_all}, now);
+  turn(*client);
+  come_back();
+  EXPECT_FALSE(exists(full));
+  EXPECT_TRUE(exists(queue) && exists(roomy));
+}
+
+TEST_F(LostHostTest, ALargeBodyIsHeldWhole) {
+  meet();
+  lose();
+  const UploadId upload = upload_of(1, 1);
+  part(*client, upload, queue);
+  part(*client, upload, queue);
+  publish(*client, queue, now, upload, 1200);
+  turn(*client);
+  EXPECT_EQ(confirmed(), 4u);
+  come_back();
+  EXPECT_EQ(ready(queue), 2u);
+}
+
+TEST_F(LostHostTest, TheSentPartsOfADroppedBodyDoNotSpoilTheNextOne) {
+  config.held_bytes = 20'000;
+  meet();
+  const QueueId flooded = declare();
+  const UploadId upload = upload_of(1, 1);
+  part(*client, upload, flooded);
   settle(*client, front);
-  ASSERT_EQ(front.outcomes.size(), 8u);
-  for (const CommandOutcome& told : front.outcomes)
-    EXPECT_NE(told.outcome.code, OutcomeCode::rejected);
+  lose();
+  for (int i = 0; i < 40; ++i) {
+    part(*client, upload, flooded);
+    turn(*client);
+  }
+  publish(*client, flooded, now, upload, std::uint64_t{41} * 600);
+  part(*client, upload, queue);
+  publish(*client, queue, now, upload, 600);
+  come_back();
+  EXPECT_FALSE(exists(flooded));
+  EXPECT_TRUE(exists(queue));
   EXPECT_EQ(ready(queue), 2u);
   EXPECT_EQ(group->replica().state().machine().large_bodies().upload_count(), 0u);
-  EXPECT_TRUE(client->idle());
+}
+
+// The parts may have been lost with an earlier incarnation of the publisher's node.
+TEST_F(LostHostTest, APublishWithoutItsPartsIsNotConfirmed) {
+  meet();
+  publish(*client, queue, now, upload_of(1, 1), 600);
+  settle(*client, front);
+  ASSERT_EQ(front.outcomes.size(), 1u);
+  EXPECT_EQ(front.outcomes[0].outcome.code, OutcomeCode::rejected);
+}
+
+TEST_F(LostHostTest, AHeldTransactionStaysMarkedAndPreparedUntilItsCommit) {
+  meet();
+  const QueueId second = declare();
+  lose();
+  prepare(1, {second});
+  come_back();
+  now += 60s;
+  settle(*client, front);
+  EXPECT_EQ(overdue, 0u);
+  EXPECT_EQ(marks(), 1u);
+  commit(1);
+  settle(*client, front);
+  EXPECT_EQ(ready(second), 1u);
+  EXPECT_EQ(marks(), 0u);
+}
+
+TEST_F(LostHostTest, TransactionsContinueWithoutAQueueThatHasOverflowed) {
+  config.held_bytes = 40'000;
+  meet();
+  const QueueId flooded = declare();
+  lose();
+  prepare(1, {flooded, queue});
+  commit(1);
+  for (std::uint64_t number = 2; exists(flooded) && number < 100; ++number) {
+    prepare(number, {flooded});
+    commit(number);
+  }
+  EXPECT_FALSE(exists(flooded));
+  EXPECT_LT(config.held_room->bytes, 5000u);
+  come_back();
+  EXPECT_TRUE(exists(queue));
+  EXPECT_EQ(ready(queue), 2u);
+  EXPECT_EQ(marks(), 0u);
+}
+
+TEST_F(LostHostTest, ARefusedTransactionDeletesAllItsQueues) {
+  meet();
+  const QueueId full = declare_limited("0"), other = declare();
+  lose();
+  prepare(1, {full, other});
+  commit(1);
+  come_back();
+  EXPECT_FALSE(exists(full) || exists(other));
+  EXPECT_TRUE(exists(queue));
+}
+
+TEST_F(LostHostTest, AnMqttCommitThatTheHostMissesIsHeldLikeAMessage) {
+  meet();
+  prepare(1, {queue}, true);
+  settle(*client, front);
+  front.outcomes.clear();
+  client->disconnect(NodeId());
+  commit(1);
+  wait(*client, 300ms);
+  ASSERT_EQ(front.outcomes.size(), 1u);
+  EXPECT_EQ(front.outcomes[0].outcome, held_outcome);
+  end_holder();
+  EXPECT_FALSE(exists(queue));
 }
 
 TEST_F(LostHostTest, NobodyIsAnsweredForANewHostBeforeItHasAnswered) {
@@ -345,7 +610,7 @@ TEST_F(LostHostTest, NobodyIsAnsweredForANewHostBeforeItHasAnswered) {
 // Only who has it can confirm that.
 TEST_F(LostHostTest, ALostHostCommitsNoPreparedMessage) {
   begin();
-  const auto commit = [&] {
+  const auto commit = [this] {
     Publish p = naming(queue, {}, 0);
     p.preparation.step = PrepareStep::commit;
     client->submit({ClientCommand(p)}, now);
@@ -371,7 +636,7 @@ TEST_F(LostHostTest, AHostIsBackWhenItAnswers) {
     client->connect(now);
     wait(*client, 500ms);
     publish(*client, queue, now);
-    client->turn(now);
+    turn(*client);
     EXPECT_EQ(front.outcomes.size(), tries);
   }
   settle(*client, front);

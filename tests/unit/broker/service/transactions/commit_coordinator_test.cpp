@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/queue_group/session/held_queues.h"
+
 namespace warren::service {
 namespace {
 
@@ -213,20 +215,15 @@ TEST_F(CommitCoordinatorTest, ATxCommitKeepsItsDecisionForASilentHost) {
   exchange({{1, Action::forget}});
 }
 
-TEST_F(CommitCoordinatorTest, StepsForAnUnreachableHostAreBounded) {
+TEST_F(CommitCoordinatorTest, AnUnreachableHostGetsTheWorkOfEveryCommit) {
   const GroupId local = local_group_of(NodeId(2));
-  std::vector<queue::CommandOutcome> late;
   for (int count = 0; count < 3000; ++count) {
     start({1, local.value}, {.skips_hosts = true}, queue::Publish());
-    if (sent.back().first != local) continue;
-    late.push_back({sent.back().second.origin, {}});
-    const queue::CommandOutcome unreachable{published, {Code::queue_gone, 0}};
-    sink->on_outcomes({&unreachable, 1});
+    ASSERT_EQ(sent.back().first, local);
+    const queue::CommandOutcome held{published, queue_group::held_outcome};
+    sink->on_outcomes({&held, 1});
+    ASSERT_EQ(sent.back().second.action, Action::decide);
   }
-  EXPECT_EQ(late.size(), 2048u);
-  sink->on_outcomes(late);
-  start({1, local.value}, {.skips_hosts = true}, queue::Publish());
-  EXPECT_EQ(sent.back().first, local);
 }
 
 TEST_F(CommitCoordinatorTest, TheGroupOfAnMqttSessionDecides) {
@@ -239,7 +236,7 @@ TEST_F(CommitCoordinatorTest, AnMqttCommitSkipsAnUnreachableHost) {
   const GroupId local = local_group_of(NodeId(2));
   start_mqtt(local);
   sent.clear();
-  const queue::CommandOutcome unreachable{published, {Code::queue_gone, 0}};
+  const queue::CommandOutcome unreachable{published, queue_group::held_outcome};
   sink->on_outcomes({&unreachable, 1});
   EXPECT_TRUE(sent.at(0).second.secondaries.empty());
   exchange({{1, Action::decide}});
@@ -248,13 +245,16 @@ TEST_F(CommitCoordinatorTest, AnMqttCommitSkipsAnUnreachableHost) {
   exchange({});
 }
 
-TEST_F(CommitCoordinatorTest, AnMqttCommitIsForgottenIfAHostFallsSilent) {
+TEST_F(CommitCoordinatorTest, AnMqttCommitIsForgottenOnceItIsHeldForASilentHost) {
   const GroupId local = local_group_of(NodeId(2));
   start_mqtt(local);
   exchange({{local.value, Action::prepare}});
   exchange({{1, Action::decide}});
+  const queue::CommandOutcome held{sent.at(0).second.origin, queue_group::held_outcome};
   sent.clear();
   time_out();
+  exchange({});
+  sink->on_outcomes({&held, 1});
   EXPECT_EQ(told, States{CommitState::committed});
   exchange({{1, Action::forget}});
 }

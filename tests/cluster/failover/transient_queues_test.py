@@ -1,0 +1,143 @@
+"""A transient queue whose node is unreachable gets every confirmed message, or is deleted."""
+
+import contextlib
+import shutil
+import signal
+
+import pika
+import pytest
+from fleet import SECRET, Fleet
+from mqtt_peer import Peer, Will
+from warren_cluster import freeze, wait_until
+
+MQTT_OFFSET = 5000
+
+
+@pytest.fixture(scope="module")
+def nodes(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("nodes")
+    with Fleet(folder) as fleet:
+        for node in fleet.nodes:
+            # The death of the host would delete all its queues.
+            node.common += [SECRET, "node.dead_timeout_silent_ms = 3600000", "mqtt.enabled = true",
+                            f"mqtt.listeners.tcp.default = {node.port + MQTT_OFFSET}"]
+        yield fleet.start(3)
+    print(fleet.logs())
+    shutil.rmtree(folder)
+
+
+@contextlib.contextmanager
+def frozen(node):
+    freeze(node.process.pid)
+    try:
+        yield
+    finally:
+        node.process.send_signal(signal.SIGCONT)
+
+
+def channel_on(node, *queues, **arguments):
+    parameters = pika.ConnectionParameters(node.host, node.port, heartbeat=0)
+    channel = pika.BlockingConnection(parameters).channel()
+    channel.confirm_delivery()
+    for queue in queues:
+        channel.queue_declare(queue, arguments=arguments)
+    return channel
+
+
+def mqtt_on(node, client_id, **options):
+    peer = Peer((node.host, node.port + MQTT_OFFSET))
+    assert peer.connect(client_id, **options).reason == 0
+    return peer
+
+
+def bodies(channel, queue, count):
+    """Fewer than `count` if the queue stays empty or is deleted."""
+    found = []
+    for method, _, body in channel.consume(queue, auto_ack=True, inactivity_timeout=30):
+        found += [body] if method else []
+        if not method or len(found) == count:
+            break
+    channel.cancel()
+    return found
+
+
+def watch(channel, queue):
+    """Returns a function that waits until the broker has cancelled a consumer of the queue."""
+    tag = channel.basic_consume(queue, lambda *_: None)
+
+    def is_cancelled():
+        channel.connection.process_data_events()
+        return tag not in channel.consumer_tags
+    return lambda: wait_until(is_cancelled, what=f"the end of the consumer of {queue}")
+
+
+def names(node):
+    return {row["name"] for row in node.rows("list_queues", "name")}
+
+
+def test_a_frozen_node_gets_every_confirmed_message(nodes):
+    holder, _, host = nodes
+    consumer, publisher = channel_on(host, "jobs", "committed"), channel_on(holder)
+    publisher.queue_declare("durable", durable=True)
+    transaction = publisher.connection.channel()
+    transaction.tx_select()
+    subscriber = mqtt_on(host, "subscriber")
+    subscriber.subscribe("held/#", qos=2)
+    device = mqtt_on(holder, "device", will=Will("held/will", b"gone", qos=1))
+    sent = [str(number).encode().ljust(1024) for number in range(600)] + [bytes(3 << 20)]
+    with frozen(host):
+        for body in sent:
+            publisher.basic_publish("", "jobs", body, mandatory=True)
+        for body in sent[:3]:
+            transaction.basic_publish("", "durable", body)
+            transaction.basic_publish("", "committed", body)
+            transaction.tx_commit()
+        assert [device.publish("held/1", b"one", qos=1),
+                device.publish("held/2", b"two", qos=2)] == [0, 0]
+        mqtt_on(holder, "device")
+    assert bodies(consumer, "jobs", len(sent)) == sent
+    assert bodies(consumer, "committed", 3) == sent[:3]
+    received = [subscriber.receive().payload for _ in range(3)]
+    received.remove(b"gone")  # another node may have held the will
+    assert received == [b"one", b"two"]
+
+
+def test_an_overflow_ends_only_the_flooded_queue_and_raises_no_alarm(nodes):
+    holder, _, host = nodes
+    consumer, publisher = channel_on(host, "flooded", "quiet"), channel_on(holder)
+    on_host, on_holder = watch(consumer, "flooded"), watch(channel_on(holder), "flooded")
+    with frozen(host):
+        publisher.basic_publish("", "quiet", b"before")
+        with pytest.raises(pika.exceptions.UnroutableError):
+            for _ in range(1000):
+                publisher.basic_publish("", "flooded", bytes(1 << 20), mandatory=True)
+        publisher.basic_publish("", "quiet", b"after")
+        on_holder()
+    on_host()
+    assert bodies(consumer, "quiet", 2) == [b"before", b"after"]
+    holder.says("deleting transient queue 'flooded' in vhost '/', which would lack")
+    assert "memory alarm" not in holder.log()
+
+
+def test_a_full_queue_that_refuses_a_held_message_ends(nodes):
+    holder, _, host = nodes
+    channel_on(host, "limited", **{"x-max-length": 1, "x-overflow": "reject-publish"})
+    publisher = channel_on(holder)
+    with frozen(host):
+        for _ in range(2):
+            publisher.basic_publish("", "limited", b"")
+    wait_until(lambda: "limited" not in names(host), what="the deletion of the queue")
+
+
+def test_the_holders_end_ends_only_the_queues_that_it_held_messages_for(nodes):
+    holder, other, host = nodes
+    consumer, publisher = channel_on(host, "served", "owed"), channel_on(holder)
+    ended = watch(consumer, "owed")
+    publisher.basic_publish("", "served", b"arrived")
+    with frozen(host):
+        publisher.basic_publish("", "owed", b"held")
+        holder.kill()
+    holder.start().ready()
+    ended()
+    assert bodies(consumer, "served", 1) == [b"arrived"]
+    other.says(f"'owed' in vhost '/', which would lack confirmed messages: node {holder.name}")
