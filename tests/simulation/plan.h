@@ -77,6 +77,7 @@ struct Plan {
   bool atomic_clients = false;
   bool mqtt_devices = false;
   bool mqtt_subscribers = false;
+  bool transient_queues = false;  // see TransientQueues
 
   Milliseconds warm_up{1500};
   // Packets are lost and delayed from the start until the storm ends. 0: no storm, and no such

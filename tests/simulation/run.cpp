@@ -12,6 +12,7 @@
 #include "tests/simulation/clients/mqtt_clients.h"
 #include "tests/simulation/clients/operator.h"
 #include "tests/simulation/clients/stalled_disk.h"
+#include "tests/simulation/clients/transient_queues.h"
 #include "tests/simulation/clients/workload.h"
 #include "tests/simulation/cluster.h"
 #include "tests/simulation/disk_faults.h"
@@ -48,6 +49,7 @@ class Run {
     // message from it (peers/grpc/stream.h). The gaps of other runs exceed the fault model.
     cluster_.streams_have_gaps = !plan.mqtt_subscribers;
     if (plan.retained_messages) workload_.use_retained_messages();
+    if (plan.transient_queues) transient_queues_.configure();
   }
 
   RunResult go() {
@@ -62,6 +64,7 @@ class Run {
     if (plan_.atomic_clients) atomic_clients_.start();
     if (plan_.mqtt_devices) mqtt_clients_.start_devices();
     if (plan_.mqtt_subscribers) mqtt_clients_.start_subscribers();
+    if (plan_.transient_queues) transient_queues_.start();
     wait(plan_.warm_up);
     if (plan_.storm != 0ms) storms();
     if (!world_.failed() && plan_.scenario != Scenario::none) play_scenario();
@@ -410,6 +413,7 @@ class Run {
     workload_.stop_publishing();
     atomic_clients_.wind_down();
     mqtt_clients_.wind_down();
+    transient_queues_.wind_down();
   }
 
   void heal(bool expects_storm = false) {
@@ -466,6 +470,7 @@ class Run {
     atomic_clients_.finish();
     mqtt_clients_.finish();
     consumer_clients_.finish();
+    transient_queues_.finish();
     const BootTime began = world_.now();
     BootTime moved = began;
     std::string before;
@@ -560,6 +565,7 @@ class Run {
   ConsumerClients consumer_clients_{cluster_};
   AtomicClients atomic_clients_{cluster_};
   MqttClients mqtt_clients_{cluster_};
+  TransientQueues transient_queues_{cluster_};
   FailoverDrills drills_{cluster_};
   Operator operator_{cluster_, plan_.restores_disk};
   DiskFaults disk_faults_{cluster_};
