@@ -126,7 +126,8 @@ void TransientQueues::check(QueueId id, const Queue& queue, const catalog::Snaps
   std::set<std::size_t> missing = queue.confirmed;
   queue_group::LocalGroup* local =
       cluster_.process(info->node)->lanes().of(info->group).queues().local();
-  if (const queue::QueueRecord* record = local->replica().state().machine().find(id))
+  const queue::QueueRecord* record = local->replica().state().machine().find(id);
+  if (record != nullptr)
     record->messages.for_each([&](const queue::Message& message) {
       missing.erase(message.size);
       return true;
@@ -134,6 +135,8 @@ void TransientQueues::check(QueueId id, const Queue& queue, const catalog::Snaps
   if (!missing.empty())
     world_.violation(fmt::format("transient queue {} continues without {} confirmed messages", id,
                                  missing.size()));
+  else if (record != nullptr)
+    cluster_.checkers.ledgers.compare(*record, {.confirmed = queue.confirmed.size()});
 }
 
 }  // namespace warren::simulation
