@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <iterator>
 #include <map>
 #include <string_view>
 #include <system_error>
@@ -188,6 +189,20 @@ class KafkaListenerCheck {
   std::map<std::string, std::string> protocols_;  // by listener; both in lower case
 };
 
+// The mount points of the writable volumes that are directories.
+std::vector<std::string> directory_volumes(const Volumes& volumes) {
+  std::vector<std::string> paths;
+  for (const MountPoint& mount : volumes.mounts()) {
+    const auto contains_mount = [&](std::string_view path) { return is_within(mount.path, path); };
+    std::error_code error;
+    if (volumes.volume_of(mount.path) == mount.path &&
+        std::ranges::none_of(std::array{"/dev", "/proc", "/sys"}, contains_mount) &&
+        std::filesystem::is_directory(volumes.on_disk(mount.path), error))
+      paths.push_back(mount.path);
+  }
+  return paths;
+}
+
 // The mount point of a writable volume that is meant for Kafka's data, or an empty string.
 std::string find_kafka_volume(const Environment& environment, const Volumes& volumes) {
   for (const char* suffix : {"LOG_DIRS", "LOG_DIR"})
@@ -196,16 +211,24 @@ std::string find_kafka_volume(const Environment& environment, const Volumes& vol
               volumes.volume_of(std::filesystem::path(directory).lexically_normal());
           !volume.empty())
         return volume;
-  for (const MountPoint& mount : volumes.mounts()) {
-    const auto contains_mount = [&](std::string_view path) { return is_within(mount.path, path); };
-    std::error_code error;
-    if (volumes.volume_of(mount.path) != mount.path ||
-        std::ranges::any_of(std::array{"/dev", "/proc", "/sys"}, contains_mount) ||
-        !std::filesystem::is_directory(volumes.on_disk(mount.path), error))
-      continue;
-    if (is_kafka_data_path(mount.path) || !volumes.find_kafka_data(mount.path).empty())
-      return mount.path;
-  }
+  for (const std::string& path : directory_volumes(volumes))
+    if (is_kafka_data_path(path) || !volumes.find_kafka_data(path).empty()) return path;
+  return {};
+}
+
+// Returns an empty string if no volume has Kafka's data.
+std::string adjacent_data_problem(const Environment& environment, const Volumes& volumes) {
+  std::vector<std::string> places = directory_volumes(volumes);
+  for (const char* suffix : {"LOG_DIRS", "LOG_DIR"})
+    std::ranges::copy(words(kafka_variable(environment, suffix).value), std::back_inserter(places));
+  for (const std::string& place : places)
+    if (const std::string data = volumes.find_kafka_data(place); !data.empty())
+      return fmt::format(
+          "{} contains Kafka's data, which Warren cannot read. This node would start without its "
+          "topics and offsets. Remove that volume from this container. To keep its records, run "
+          "Kafka on it in another container, and run 'warrenctl move_from' (see "
+          "docs/migrate/kafka.md). If this node is not meant to replace Kafka, set {}",
+          data, setting_advice("enabled", "false"));
   return {};
 }
 
@@ -272,6 +295,9 @@ std::vector<std::string> check_kafka_service(const Settings& settings,
   const PluginListeners& kafka = settings.plugins[kafka_plugin];
   // The variables are meant for another service then, as in a shared env_file.
   if (kafka.is_explicit && !kafka.enabled) return problems;
+  if (problems.empty() && settings.image.is_first_start)
+    if (std::string problem = adjacent_data_problem(environment, volumes); !problem.empty())
+      problems.push_back(std::move(problem));
   if (const std::string sign = find_kafka_sign(environment, volumes);
       !sign.empty() && !kafka.enabled)
     problems.push_back(fmt::format(

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <regex>
 #include <string>
 
@@ -142,14 +143,30 @@ TEST_F(KafkaService, KafkasDataIsFoundInAnyVolume) {
   EXPECT_THAT(problems(enabled),
               AllOf(HasSubstr("/srv/one/logs contains"), HasSubstr("move_from")));
   EXPECT_THAT(problems(enabled, "/srv/warren"), HasSubstr("/srv/one/logs contains"));
+  std::filesystem::remove_all(root + "/srv/one");
   mount("/bitnami");
   EXPECT_EQ(problems(enabled), "");
   make("/bitnami/kafka/data/meta.properties");
   EXPECT_THAT(problems(enabled), HasSubstr("/bitnami/kafka/data contains"));
   mount("/var/lib/warren");
-  EXPECT_EQ(problems(enabled), "");
   make("/var/lib/warren/redpanda/controller");
   EXPECT_THAT(problems(enabled), HasSubstr("/var/lib/warren contains"));
+  make("/var/lib/warren/store");
+  EXPECT_EQ(problems(enabled), "");
+}
+
+TEST_F(KafkaService, AFirstStartBesideKafkasDataIsRefusedDespiteAnOwnVolume) {
+  mount("/var/lib/warren");
+  mount("/var/lib/kafka/data");
+  EXPECT_EQ(problems(enabled), "");
+  mount("/srv");
+  make("/srv/logs/meta.properties");
+  EXPECT_THAT(problems(enabled), HasSubstr("/srv/logs contains"));
+  make("/var/lib/kafka/data/meta.properties");
+  for (const Environment& variables : {enabled, Environment()})
+    EXPECT_THAT(problems(variables),
+                AllOf(HasSubstr("/var/lib/kafka/data contains"), HasSubstr("Remove that volume")));
+  EXPECT_EQ(problems({{"WARREN_KAFKA_ENABLED", "false"}}), "");
   make("/var/lib/warren/store");
   EXPECT_EQ(problems(enabled), "");
 }
