@@ -21,6 +21,8 @@ using amqp_client::Uri;
 inline constexpr const char* component = "shovel";
 // A shovel whose definition has this key set to true does not connect.
 inline constexpr const char* paused_key = "paused";
+// An export has this member beside the definition instead, where RabbitMQ ignores it.
+inline constexpr const char* exported_pause_member = "warren_paused";
 
 // The source or the destination.
 struct Endpoint {

@@ -67,3 +67,34 @@ def test_a_nodes_own_file_starts_new_shovels_and_resumes_none(remote: Site,
         path.write_text(json.dumps(file | {"parameters": [first, second]}))
         cluster.restart()
         expect_states(site, first="paused", second="running")
+
+
+def test_an_export_keeps_the_pause_of_a_shovel_outside_its_value(
+        remote: Site, down: Site, tmp_path: pathlib.Path) -> None:
+    rows = [shovel("far", remote.uri, down), shovel("free", remote.uri, down),
+            shovel("near", f"amqp:///{down.vhost}", down)]
+    for row in rows:
+        down.api.do("PUT", down.path("parameters/shovel", row["name"]),
+                    {"value": row["value"] | {"paused": row["name"] != "free"}})
+    exported = down.api.get(down.path("definitions"))["parameters"]
+    assert [row["value"] for row in exported] == [row["value"] for row in rows]
+
+    path = tmp_path / "definitions.json"
+    file = {"users": [{"name": "guest", "password": "guest", "tags": "administrator"}],
+            "vhosts": [{"name": down.vhost}],
+            "permissions": [RIGHTS | {"vhost": down.vhost, "user": "guest"}],
+            "parameters": [row | {"vhost": down.vhost} for row in exported]}
+    path.write_text(json.dumps(file))
+    with Cluster(nodes=1, settings=[f"load_definitions={path}"]) as rebuilt:
+        expect_states(Site(rebuilt.port(1), down.vhost), far="paused", free="running",
+                      near="paused")
+    down.api.do("POST", "definitions?pause_links=false", {"parameters": file["parameters"]})
+    expect_states(down, far="paused", free="running", near="paused")
+
+
+def test_rabbitmq_imports_an_export_with_a_paused_shovel(rabbit_site: Site, down: Site) -> None:
+    value = shovel("near", f"amqp:///{rabbit_site.vhost}", rabbit_site)["value"]
+    down.api.do("PUT", down.path("parameters/shovel", "near"), {"value": value | {"paused": True}})
+    [row] = down.api.get(down.path("definitions"))["parameters"]
+    rabbit_site.api.do("POST", "definitions", {"parameters": [row | {"vhost": rabbit_site.vhost}]})
+    assert rabbit_site.api.get(rabbit_site.path("parameters/shovel", "near"))["value"] == value

@@ -35,6 +35,7 @@
 #include "broker/protocols/http/controls/queue_pause.h"
 #include "broker/protocols/http/definitions/definition_json.h"
 #include "broker/protocols/http/definitions/exact_arguments.h"
+#include "broker/protocols/http/definitions/link_guard.h"
 #include "broker/protocols/http/definitions/saved_topics.h"
 #include "broker/protocols/http/messaging/arguments.h"
 #include "broker/protocols/http/request.h"
@@ -269,10 +270,8 @@ class Export {
       }
       if (with_ids_ && json_util::text_at(row, "component") == shovel::component)
         add_stream_position(vhost, row.get_object());
-      // RabbitMQ refuses this key too, and an import into Warren sets it again.
-      if (!with_ids_ && json_util::text_at(row, "component") == shovel::component &&
-          shovel::reads_another_broker(row.at("value")))
-        row.at("value").get_object().erase(shovel::paused_key);
+      if (!with_ids_ && json_util::text_at(row, "component") == shovel::component)
+        export_shovel_pause(row.get_object());
       if (Row shown = in_vhost(vhost, std::move(row.get_object())))
         rows.push_back(*std::move(shown));
     }

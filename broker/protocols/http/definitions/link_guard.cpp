@@ -59,9 +59,18 @@ bool pauses_links(const catalog::Snapshot& catalog, const Request& requester) {
          requester.query_value(pause_links_option) != "false";
 }
 
+void export_shovel_pause(boost::json::object& entry) {
+  const bool is_paused = json_util::flag_at(entry.at("value"), shovel::paused_key);
+  entry["value"] = without_pause(entry.at("value"));
+  if (is_paused) entry[shovel::exported_pause_member] = true;
+}
+
 bool prepare_shovel(const catalog::Snapshot& catalog, const Request& requester,
                     const std::string& vhost, boost::json::object& entry) {
   boost::json::value* value = entry.if_contains("value");
+  if (value != nullptr && value->is_object() &&
+      json_util::flag_at(entry, shovel::exported_pause_member))
+    value->get_object()[shovel::paused_key] = true;
   const auto option = requester.query_value(pause_links_option);
   if (value == nullptr || option == "false") return true;
   const auto* stored =

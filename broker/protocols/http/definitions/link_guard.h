@@ -24,8 +24,10 @@ inline constexpr const char* pause_only_federation = "federation";
 
 bool pauses_links(const catalog::Snapshot& catalog, const Request& requester);
 
-// Pauses a new or changed shovel that reads another broker. Returns false for one that is stored
-// already, which stays as it is.
+// Moves the pause out of the entry's value, where RabbitMQ would refuse it.
+void export_shovel_pause(boost::json::object& entry);
+// Pauses a shovel that was exported paused, and a new or changed one that reads another broker.
+// Returns false for one that is stored already, which stays as it is.
 bool prepare_shovel(const catalog::Snapshot& catalog, const Request& requester,
                     const std::string& vhost, boost::json::object& entry);
 
