@@ -64,6 +64,7 @@ std::optional<LinkRecord> LinkRecord::read(std::string_view text) {
                     .keeps_resources = json_util::flag_at(given, "keeps_resources"),
                     .upstream_cluster = unescaped_at(given, "upstream_cluster"),
                     .queue = unescaped_at(given, "queue"),
+                    .unread_queue = unescaped_at(given, "unread_queue"),
                     .cleanup_error = unescaped_at(given, "cleanup_error")};
   for (const boost::json::value& uri : json_util::items_at(given, "uris"))
     if (const auto* string = uri.if_string()) record.uris.emplace_back(*string);
@@ -83,6 +84,7 @@ std::string LinkRecord::text() const {
                           {"keeps_resources", keeps_resources},
                           {"upstream_cluster", escaped(upstream_cluster)},
                           {"queue", escaped(queue)}};
+  if (!unread_queue.empty()) out["unread_queue"] = escaped(unread_queue);
   if (!cleanup_error.empty()) out["cleanup_error"] = escaped(cleanup_error);
   return boost::json::serialize(out);
 }

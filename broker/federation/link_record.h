@@ -26,6 +26,7 @@ struct LinkRecord {
   // The link sets these. They are empty if it has never declared anything.
   std::string upstream_cluster;  // the name that the upstream reported
   std::string queue;             // the upstream queue
+  std::string unread_queue;      // see exchange/namesake_watch.h; only from level 6
 
   std::string cleanup_error;  // why deleting that queue keeps failing
 

@@ -69,6 +69,7 @@ LinkRecord RecordBook::record_for(const LinkSpec& spec, const std::string& clust
   if (const auto stored = records_.find(record.name()); stored != records_.end()) {
     record.upstream_cluster = stored->second.upstream_cluster;
     record.queue = stored->second.queue;
+    record.unread_queue = stored->second.unread_queue;
   }
   return record;
 }

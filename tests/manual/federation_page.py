@@ -4,7 +4,7 @@ import shutil
 
 from federation import Site
 from machines import Machines
-from steps import Run, on
+from steps import Run, Skip, on
 
 LONDON, PARIS, BLUE, GREEN = 1, 2, 3, 4
 ORDERS = [b"%d" % number for number in range(500)]
@@ -80,6 +80,7 @@ PAGES = {
         Run(PARIS, "federation_status", eventually=True),
         only_bound_events_cross,
         Run(LONDON, "list_queues", eventually=True),
+        Skip("shovel backlog", "cluster_names_test.py moves a backlog in this way"),
         start_blue_and_green,
         Run(GREEN, "set_parameter"),
         Run(GREEN, "set_policy"),

@@ -44,10 +44,11 @@ CleanupStep delete_resources(CommandChannel& commands, UpstreamNames names,
     if (done)
       done = co_await delete_if_wanted<amqp::ExchangeDeleteOk>(
           commands, amqp::ExchangeDelete{.exchange = names.exchange(letter)}, permission);
-  if (done && *holder == ClaimHolder::this_cluster)
-    done = co_await delete_if_wanted<amqp::ExchangeDeleteOk>(
-        commands, amqp::ExchangeDelete{.exchange = names.claim()}, permission);
-  co_return done;
+  if (!done || *holder != ClaimHolder::this_cluster) co_return done;
+  // The claim stays while that of the next namesake is bound to it.
+  done = co_await delete_if_wanted<amqp::ExchangeDeleteOk>(
+      commands, amqp::ExchangeDelete{.exchange = names.claim(), .if_unused = true}, permission);
+  co_return commands.refusal() == 406 ? shovel::Outcome<>() : done;
 }
 
 }  // namespace

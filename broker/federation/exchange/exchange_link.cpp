@@ -1,5 +1,6 @@
 // The link of a federated exchange. Each attempt transfers the messages of the upstream queue while
 // an UpstreamBinder maintains that queue's bindings.
+#include <algorithm>
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <cstdint>
@@ -10,8 +11,10 @@
 #include <utility>
 
 #include "broker/amqp_codec/federation_hops.h"
+#include "broker/catalog/level_6.h"
 #include "broker/federation/engine_terms.h"
 #include "broker/federation/exchange/hop_recorder.h"
+#include "broker/federation/exchange/namesake_watch.h"
 #include "broker/federation/exchange/queue_claim.h"
 #include "broker/federation/exchange/upstream_binder.h"
 #include "broker/federation/link_runner.h"
@@ -27,6 +30,8 @@ constexpr std::int64_t link_consumer_timeout_ms = INT32_MAX;
 // Most backups pause the links for a shorter time, which is not worth a warning for each.
 constexpr std::chrono::seconds long_pause{10};
 constexpr std::chrono::seconds claim_patience{5};
+// A year. A far longer `expires` would overflow the clock.
+constexpr std::int64_t longest_expiry_ms = 31'536'000'000;
 
 ExchangeSite upstream_site(const amqp::FieldTable& properties, const Route& route,
                            const LinkSpec& spec) {
@@ -96,10 +101,16 @@ class ExchangeTransfer {
       co_return opened;
     const auto names = co_await claim(route);
     if (!names) co_return std::unexpected(names.error());
-    if (auto saved = co_await save_record(*names); !saved) co_return saved;
+    // A look at a queue renews its `x-expires`, which must be able to elapse.
+    const std::chrono::milliseconds expiry(
+        std::min(runner_.spec().upstream.expires_ms.value_or(0), longest_expiry_ms));
+    NamesakeWatch namesakes(*names, record_.unread_queue, 2 * expiry);
+    if (auto saved = co_await save_record(*names, namesakes.unread_queue()); !saved)
+      co_return saved;
     if (runner_.is_stopping()) co_return shovel::fault("stopped");
-    binder_ = std::make_unique<UpstreamBinder>(runner_, bindings_, route, *names,
-                                               [this] { update_status(); });
+    binder_ = std::make_unique<UpstreamBinder>(
+        runner_, bindings_, route, *names, [this] { update_status(); },
+        [&](CommandChannel& commands) { return check_namesakes(namesakes, commands, *names); });
     if (auto declared = co_await binder_->declare_queue(); !declared) co_return declared;
     using boost::asio::experimental::awaitable_operators::operator&&;
     co_return co_await (transfer(std::move(route), *names) && binder_->run());
@@ -119,22 +130,30 @@ class ExchangeTransfer {
     claiming_ =
         std::make_unique<CommandChannel>(std::make_shared<shovel::AsyncEvent>(context.executor),
                                          context.pool, route.upstream, runner_.connection_name());
-    auto names = co_await claim_queue(*claiming_, *wanted, title, claim_patience);
+    // Release 0.5.0 deletes the queue of a record that does not have the cluster's name.
+    const bool may_rename = context.catalog()->allows(catalog::level_6);
+    auto names = co_await claim_queue(*claiming_, *wanted, title, claim_patience, may_rename);
     claiming_.reset();
     if (names && names->queue() != wanted->queue())
-      runner_.note_error(fmt::format(
-          "another cluster uses the upstream's queue '{}', so the link uses '{}'. If that cluster "
-          "is gone, move the first queue's messages with a shovel, and delete it",
-          wanted->queue(), names->queue()));
+      runner_.note_error(
+          fmt::format("another cluster uses the upstream's queue '{}', so the link uses '{}'",
+                      wanted->queue(), names->queue()));
     co_return names;
   }
 
-  Step save_record(UpstreamNames names) {
+  Step check_namesakes(NamesakeWatch& watch, CommandChannel& commands, UpstreamNames names) {
+    const shovel::Outcome<> checked = co_await watch.check(commands);
+    if (!checked || watch.unread_queue() == record_.unread_queue) co_return checked;
+    co_return co_await save_record(std::move(names), watch.unread_queue());
+  }
+
+  Step save_record(UpstreamNames names, std::string unread_queue) {
     if (runner_.is_stopping()) co_return shovel::fault("stopped");
     LinkRecord record = record_;
     record.cluster_name = names.known_as();
     record.upstream_cluster = names.upstream().cluster;
     record.queue = names.queue();
+    record.unread_queue = std::move(unread_queue);
     const shovel::Outcome<> saved = co_await runner_.context().save_record(record);
     if (saved) record_ = std::move(record);
     co_return saved;

@@ -12,7 +12,6 @@ namespace warren::federation {
 namespace {
 
 constexpr std::chrono::milliseconds claim_retry_delay{500};
-constexpr int max_names_tried = 8;
 
 enum class ClaimResult : std::uint8_t { granted, busy, refused };
 
@@ -64,9 +63,10 @@ CommandChannel::Pending<ClaimHolder> find_claim_holder(CommandChannel& commands,
 
 CommandChannel::Pending<UpstreamNames> claim_queue(CommandChannel& commands, UpstreamNames names,
                                                    QueueTitle title,
-                                                   std::chrono::milliseconds patience) {
+                                                   std::chrono::milliseconds patience,
+                                                   bool may_rename) {
   shovel::AsyncEvent timer(co_await boost::asio::this_coro::executor);
-  for (int tried = 0; tried < max_names_tried; ++tried) {
+  for (;;) {
     const auto until = shovel::Clock::now() + patience;
     auto result = co_await try_claim(commands, names, title);
     while (result == ClaimResult::busy && shovel::Clock::now() < until) {
@@ -77,14 +77,17 @@ CommandChannel::Pending<UpstreamNames> claim_queue(CommandChannel& commands, Ups
       co_return shovel::fault("cannot declare the queue '{}' at the upstream: {}", names.queue(),
                               result.error());
     if (*result == ClaimResult::granted) co_return names;
+    if (!may_rename && title == QueueTitle::used) co_return names;
+    if (!may_rename)
+      co_return shovel::fault(
+          "another cluster uses the upstream's queue '{}'. For a queue of its own, the link needs "
+          "feature level 6: upgrade all nodes, and run 'warrenctl enable_feature_flag all'",
+          names.queue());
     auto next = names.next();
     if (!next) co_return next;
     names = *std::move(next);
     title = QueueTitle::none;
   }
-  co_return shovel::fault(
-      "other clusters use all the upstream queues that the link has tried. Give this cluster "
-      "another name with 'warrenctl set_cluster_name'");
 }
 
 }  // namespace warren::federation

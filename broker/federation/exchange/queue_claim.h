@@ -24,9 +24,11 @@ CommandChannel::Pending<ClaimHolder> find_claim_holder(CommandChannel& commands,
                                                        UpstreamNames names);
 
 // Returns `names`, or others if those are another cluster's. It declares only the claim. `patience`
-// is how long it waits for the consumer of a link that has just ended.
+// is how long it waits for the consumer of a link that has just ended. Without `may_rename`, a link
+// continues to share a queue that it has used, and fails for any other.
 CommandChannel::Pending<UpstreamNames> claim_queue(CommandChannel& commands, UpstreamNames names,
                                                    QueueTitle title,
-                                                   std::chrono::milliseconds patience);
+                                                   std::chrono::milliseconds patience,
+                                                   bool may_rename);
 
 }  // namespace warren::federation

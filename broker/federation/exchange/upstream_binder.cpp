@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/amqp_codec/table.h"
+#include "broker/catalog/level_6.h"
 #include "broker/federation/exchange/queue_claim.h"
 
 namespace warren::federation {
@@ -45,11 +46,12 @@ std::unexpected<std::string> cannot(std::string_view action, std::string_view na
 }  // namespace
 
 UpstreamBinder::UpstreamBinder(LinkRunner& runner, BindingTracker& bindings, const Route& route,
-                               UpstreamNames names, std::function<void()> on_change)
+                               UpstreamNames names, std::function<void()> on_change, Check on_check)
     : runner_(runner),
       bindings_(bindings),
       names_(std::move(names)),
       on_change_(std::move(on_change)),
+      on_check_(std::move(on_check)),
       event_(std::make_shared<shovel::AsyncEvent>(runner.context().executor)),
       commands_(event_, runner.context().pool, route.upstream, runner.connection_name()) {}
 
@@ -71,6 +73,13 @@ CommandChannel::Pending<> UpstreamBinder::declare_queue() {
   const auto bound = co_await commands_.call<amqp::QueueBindOk>(
       amqp::QueueBind{.queue = queue, .exchange = names_.claim()});
   if (!bound && commands_.refusal() == 0) co_return cannot("bind the queue", queue, bound.error());
+  // This keeps the claims of all lower numbers, so that a new cluster passes every queue in use.
+  if (const auto previous = names_.previous()) {
+    const auto chained = co_await commands_.call<amqp::ExchangeBindOk>(
+        amqp::ExchangeBind{.destination = names_.claim(), .source = previous->claim()});
+    if (!chained && commands_.refusal() == 0)
+      co_return cannot("bind to the exchange", previous->claim(), chained.error());
+  }
   co_return shovel::Outcome<>();
 }
 
@@ -122,7 +131,8 @@ void UpstreamBinder::report() {
   else if (shared_since_ && shovel::Clock::now() > *shared_since_ + stale_consumer_patience)
     problem_ = fmt::format(
         "the upstream's queue '{}' has another consumer, which takes some of the link's messages. "
-        "Stop it. If it is the link of another cluster, rename or upgrade that cluster",
+        "Stop it. If it is the link of another cluster, upgrade all nodes of both and run "
+        "'warrenctl enable_feature_flag all' in each, or rename that cluster if it is a RabbitMQ",
         names_.queue());
   on_change_();
 }
@@ -262,6 +272,10 @@ UpstreamBinder::Step UpstreamBinder::check_consumers(std::uint32_t count) {
   const auto holder = co_await find_claim_holder(commands_, names_);
   if (!holder) co_return cannot("look for the exchange", names_.claim(), holder.error());
   if (*holder != ClaimHolder::another_cluster) co_return shovel::Outcome<>();
+  if (!runner_.context().catalog()->allows(catalog::level_6)) {
+    shared_since_ = shovel::Clock::now() - stale_consumer_patience;  // that consumer is not stale
+    co_return shovel::Outcome<>();
+  }
   is_displaced_ = true;
   stop();
   on_change_();
@@ -282,6 +296,7 @@ UpstreamBinder::Step UpstreamBinder::check() {
     if (!exists) co_return cannot("look for the exchange", *exchange, exists.error());
     if (!*exists) co_return upstream_has_lost("exchange", *exchange);
   }
+  if (shovel::Outcome<> done = co_await on_check_(commands_); !done) co_return done;
   next_check_ = shovel::Clock::now() + check_interval(runner_.spec().upstream);
   bindings_.retry_refused();
   on_change_();

@@ -20,10 +20,12 @@ namespace warren::federation {
 
 class UpstreamBinder {
  public:
+  using Check = std::function<CommandChannel::Pending<>(CommandChannel&)>;
+
   // `runner` and `bindings` must outlive it. `on_change` is called when is_complete(), problem() or
-  // ready_messages() may have changed.
+  // ready_messages() may have changed. `on_check` is a part of each periodic check.
   UpstreamBinder(LinkRunner& runner, BindingTracker& bindings, const Route& route,
-                 UpstreamNames names, std::function<void()> on_change);
+                 UpstreamNames names, std::function<void()> on_change, Check on_check);
 
   // An existing queue is used whatever its arguments are, because it may hold messages.
   CommandChannel::Pending<> declare_queue();
@@ -63,6 +65,7 @@ class UpstreamBinder {
   BindingTracker& bindings_;
   const UpstreamNames names_;
   const std::function<void()> on_change_;
+  const Check on_check_;
   const std::shared_ptr<shovel::AsyncEvent> event_;
   CommandChannel commands_;
   std::deque<SwitchStep> plan_;

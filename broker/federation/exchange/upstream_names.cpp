@@ -2,18 +2,35 @@
 
 #include <fmt/format.h>
 
+#include <charconv>
 #include <utility>
 
 #include "broker/amqp_codec/table.h"
 #include "broker/base/utf8.h"
 #include "broker/routing/hop_limit.h"
-#include "broker/routing/stable_hash.h"
 
 namespace warren::federation {
 
 namespace {
 
 constexpr const char* internal_purpose_argument = "x-internal-purpose";
+// A new link tries the names in turn, with a few round trips for each.
+constexpr int max_namesakes = 1000;
+
+std::string with_number(std::string_view name, int number) {
+  return number == 1 ? std::string(name) : fmt::format("{}~{}", name, number);
+}
+
+// The inverse of with_number().
+std::pair<std::string_view, int> split_number(std::string_view known_as) {
+  const std::string_view name = known_as.substr(0, known_as.rfind('~'));
+  int number = 0;
+  if (name.empty() || name == known_as) return {known_as, 1};
+  std::from_chars(known_as.data() + name.size() + 1, known_as.data() + known_as.size(), number);
+  if (number < 2 || number > max_namesakes || with_number(name, number) != known_as)
+    return {known_as, 1};
+  return {name, number};
+}
 
 std::string upstream_queue_name(const ExchangeSite& upstream, const ExchangeSite& downstream,
                                 std::string_view known_as) {
@@ -46,8 +63,19 @@ shovel::Outcome<UpstreamNames> UpstreamNames::of(ExchangeSite upstream, Exchange
 }
 
 shovel::Outcome<UpstreamNames> UpstreamNames::next() const {
-  const auto suffix = static_cast<std::uint32_t>(routing::stable_hash(known_as_ + downstream_.id));
-  return of(upstream_, downstream_, fmt::format("{}-{:08x}", downstream_.cluster, suffix));
+  const auto [name, number] = split_number(known_as_);
+  if (number == max_namesakes)
+    return shovel::fault(
+        "{} other clusters of this name have queues at the upstream. Give this cluster another "
+        "name with 'warrenctl set_cluster_name'",
+        max_namesakes);
+  return of(upstream_, downstream_, with_number(name, number + 1));
+}
+
+std::optional<UpstreamNames> UpstreamNames::previous() const {
+  const auto [name, number] = split_number(known_as_);
+  if (number == 1) return std::nullopt;
+  return UpstreamNames(upstream_, downstream_, with_number(name, number - 1));
 }
 
 std::string UpstreamNames::exchange(Letter letter) const {

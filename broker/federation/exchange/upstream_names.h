@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -37,8 +38,9 @@ class UpstreamNames {
   std::string exchange(Letter letter) const;
   std::string claim() const { return queue_ + " C"; }
   const std::string& known_as() const { return known_as_; }
-  // The names to try if another cluster has these. They differ for each cluster.
+  // Clusters of one name are known as NAME, NAME~2, NAME~3 and so on.
   shovel::Outcome<UpstreamNames> next() const;
+  std::optional<UpstreamNames> previous() const;
   // What the upstream compares in order to detect cycles. With one hop it has none to detect.
   const std::string& downstream_label(std::uint32_t max_hops) const {
     return max_hops > 1 ? downstream_.id_or_name() : downstream_.cluster;

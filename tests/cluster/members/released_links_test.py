@@ -41,6 +41,12 @@ def test_upgraded_twins_keep_the_backlog_and_then_each_get_all_messages(
         twins[0].ctl("set_cluster_name", "paris")
         first.wait_for_links()
         twins[1].start(*settings).ready()
+        # Release 0.5.0 would delete a queue with another name, so that waits for level 6.
+        [link] = second.wait_for_links(1, "error")
+        assert "another consumer" in link["error"] and "enable_feature_flag" in link["error"]
+        assert link["known_as"] == "warren" and hub.names("queues") == [QUEUE]
+        twins[1].ctl("enable_feature_flag", "all")
+        wait_until(lambda: second.links()[0].get("known_as") == "warren~2", what="another name")
         second.wait_for_links()
         bodies = [b"%d" % number for number in range(20)]
         hub.publish("x", "k", *bodies)

@@ -53,13 +53,45 @@ def test_a_twin_takes_nothing_even_while_the_first_site_is_down(
 
     kept = queue_of(second)
     first.delete_policy("federate")
-    wait_until(lambda: {name.removesuffix(" B").removesuffix(" C")
-                        for name in hub.names("queues") + hub.names("exchanges")
-                        if name.startswith("federation: ")} == {kept}, what="the cleanup")
+    wait_until(lambda: hub.names("queues") == [kept], what="the cleanup")
     pause(second, hub)
     hub.publish("x", "k", b"last")
     resume(second)
     assert queue_of(second) == kept and bodies(second, "q", 1) == [b"last"]
+    second.delete_policy("federate")
+    wait_until(lambda: not [name for name in hub.names("queues") + hub.names("exchanges")
+                            if name.startswith("federation: ")], what="the last cleanup")
+
+
+@pytest.mark.parametrize("upstream", ["remote", "rabbit_site"])
+def test_each_new_installation_reports_the_backlog_of_the_last_until_it_is_moved(
+        request: pytest.FixtureRequest, upstream: str) -> None:
+    hub = request.getfixturevalue(upstream)
+    old = ""
+    for number in range(3):
+        with Cluster(nodes=1, settings=["cluster_name=warren"]) as cluster:
+            [site] = sites_of([cluster])
+            federate(site, hub)
+
+            def findings(site: Site = site) -> list[str]:
+                return [row["summary"] for row in site.api.get("warren/problems")
+                        if row["kind"] == "federation_unread"]
+
+            if old:
+                assert f"'{old}'" in wait_until(findings, what="the finding")[0]
+                cluster.restart()
+                site.close()
+                assert findings()
+                site.set_shovel("backlog", src_uri=hub.uri, src_queue=old, dest_exchange="x",
+                                src_delete_after="queue-length")
+                [message] = site.receive("q", 1)
+                assert (message.routing_key, message.body) == ("k", b"%d" % (number - 1))
+                hub.channel.queue_delete(old)
+                wait_until(lambda: not findings(), what="the end of the finding")
+            old = queue_of(site)
+            site.close()
+        wait_until(lambda queue=old: hub.consumers(queue) == 0, what="the end of the link")
+        hub.publish("x", "k", b"%d" % number)
 
 
 def test_a_message_crosses_twins_and_does_not_return(twins: list[Cluster], remote: Site) -> None:

@@ -112,20 +112,48 @@ awaitable<inspect::Observations> observe(Context& context, const Request& reques
   co_return observed;
 }
 
-// One finding for each upstream. Its vhost may have been deleted.
-void add_failing_cleanups(const catalog::Snapshot& catalog, const Request& request,
-                          std::vector<inspect::Problem>& problems) {
-  using federation::LinkRecord;
-  std::map<std::pair<std::string, std::string>, std::vector<LinkRecord>> by_upstream;
+using federation::LinkRecord;
+using RecordsByUpstream = std::map<std::pair<std::string, std::string>, std::vector<LinkRecord>>;
+
+// Those in which `field` is set. Their vhost may have been deleted.
+RecordsByUpstream link_records_with(std::string LinkRecord::* field,
+                                    const catalog::Snapshot& catalog, const Request& request) {
+  RecordsByUpstream by_upstream;
   for (const catalog::ParameterInfo* one : catalog.parameters().all()) {
     if (one->component != catalog::internal_component || !one->name.starts_with(LinkRecord::prefix))
       continue;
     const auto record = LinkRecord::read(one->value);
-    if (record && !record->cleanup_error.empty() &&
+    if (record && !(*record.*field).empty() &&
         (request.is_administrator() || may_look_into(catalog, request, record->vhost)))
       by_upstream[{record->vhost, record->upstream_name}].push_back(*record);
   }
-  for (const auto& [upstream, records] : by_upstream) {
+  return by_upstream;
+}
+
+void add_unread_queues(const catalog::Snapshot& catalog, const Request& request,
+                       std::vector<inspect::Problem>& problems) {
+  for (const auto& [upstream, records] :
+       link_records_with(&LinkRecord::unread_queue, catalog, request)) {
+    const LinkRecord& first = records.front();
+    problems.push_back({.kind = "federation_unread",
+                        .summary = fmt::format(
+                            "The queue '{}' at upstream '{}' of vhost '{}' has messages for "
+                            "another cluster of the same name, which does not read them. "
+                            "Links that see such a queue: {}.",
+                            first.unread_queue, first.upstream_name, first.vhost, records.size()),
+                        .action = fmt::format(
+                            "If that cluster is only down, start it. If this cluster has replaced "
+                            "it, move the messages with a shovel from that queue to the exchange "
+                            "'{}' here, and then delete the queue at the upstream.",
+                            first.exchange),
+                        .vhost = first.vhost});
+  }
+}
+
+void add_failing_cleanups(const catalog::Snapshot& catalog, const Request& request,
+                          std::vector<inspect::Problem>& problems) {
+  for (const auto& [upstream, records] :
+       link_records_with(&LinkRecord::cleanup_error, catalog, request)) {
     const LinkRecord& first = records.front();
     problems.push_back(
         {.kind = "federation_down",
@@ -166,8 +194,10 @@ awaitable<Response> get_problems(Context& context, Request request) {
     problems.push_back(std::move(problem));
   for (inspect::Problem& problem : co_await problems_of_topics(context, request))
     problems.push_back(std::move(problem));
-  if (const auto catalog = context.catalog(); catalog && request.is_monitor())
+  if (const auto catalog = context.catalog(); catalog && request.is_monitor()) {
     add_failing_cleanups(*catalog, request, problems);
+    add_unread_queues(*catalog, request, problems);
+  }
   co_await add_invalid_objects(context, request, problems);
   json::array rows;
   for (const inspect::Problem& problem : problems) {
