@@ -13,6 +13,7 @@
 #include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/messaging/browse_messages.h"
+#include "broker/service/backend/stored_outcome.h"
 #include "broker/service/message.h"
 
 namespace warren::http {
@@ -187,7 +188,8 @@ awaitable<Result<void>> MessageMover::move(std::span<const queue::Delivery> mess
   Backlogs backlogs;
   for (const queue::Delivery& message : messages) {
     auto copy = copy_of(message);
-    if (copy && (copy->max_length || copy->max_bytes)) {
+    // Without this check, every attempt would add copies for a transient queue that is unreachable.
+    if (copy && (copy->max_length || copy->max_bytes || is_local(copy->group))) {
       const Result<bool> fits = co_await reserve_room(*copy, backlogs);
       if (!fits) co_return std::unexpected(fits.error());
       if (!*fits) copy = std::unexpected(fmt::format("Queue '{}' is full.", copy->destination));
@@ -210,16 +212,16 @@ awaitable<Result<void>> MessageMover::commit(const std::vector<Copy>& copies) {
   if (!co_await wait_for_backup(context_, are_transfers_paused)) co_return move_not_confirmed();
   for (const Copy& copy : copies)
     writer_.add(copy.group, copy.publish);
-  const std::vector<Code> outcomes = co_await writer_.commit();
+  const std::vector<queue::Outcome> outcomes = co_await writer_.commit_with_values();
 
   Result<void> result;
   queue::Settle removal{.queue = plan_.source.queue};
   for (std::size_t i = 0; i < copies.size(); ++i) {
-    if (outcomes[i] == Code::ok)
+    if (service::is_stored(outcomes[i]))
       removal.messages.push_back({copies[i].original->held.message, CheckoutId()});
-    else if (outcomes[i] == Code::rejected)
+    else if (outcomes[i].code == Code::rejected)
       skip(fmt::format("Queue '{}' is full.", copies[i].destination));
-    else if (outcomes[i] == Code::queue_gone)
+    else if (outcomes[i].code == Code::queue_gone)
       skip(fmt::format("Queue '{}' is deleted.", copies[i].destination));
     else
       result = move_not_confirmed();
