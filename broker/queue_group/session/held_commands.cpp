@@ -42,10 +42,13 @@ void report_refused_publish(const queue::Publish& publish, queue::Outcome outcom
 }
 
 // What the outcome of a transaction's prepare step means for each of its publishes. A step that is
-// refused stores none of them, whereas a partial one omits only those for full queues.
-queue::Outcome outcome_of_prepared_publish(queue::Outcome of_step) {
+// refused stores none of them, whereas a partial one omits only those for full queues. Work
+// that skips full queues has promised them nothing.
+queue::Outcome outcome_of_prepared_publish(const queue::TransactionStep& step,
+                                           queue::Outcome of_step) {
   if (of_step.code != queue::OutcomeCode::ok) return {queue::OutcomeCode::session_ended};
-  const bool is_partial = of_step.value == std::to_underlying(queue::TransactionRefusal::full);
+  const bool is_partial =
+      !step.skips_full && of_step.value == std::to_underlying(queue::TransactionRefusal::full);
   return {is_partial ? queue::OutcomeCode::rejected : queue::OutcomeCode::ok};
 }
 
@@ -171,12 +174,13 @@ void report_refusals(std::span<const queue::ClientCommand> commands,
       const bool prepares = step->action == queue::TransactionAction::prepare;
       in_transaction = prepares || step->action == queue::TransactionAction::decide;
       // A coordinator always waits for its primary, and so learns of a refusal.
-      of_transaction = prepares ? outcome_of_prepared_publish(outcomes[i]) : queue::Outcome();
+      of_transaction =
+          prepares ? outcome_of_prepared_publish(*step, outcomes[i]) : queue::Outcome();
     }
     const auto* publish = std::get_if<queue::Publish>(&commands[i]);
     if (publish == nullptr || !undecided[i].is_held) continue;
     // It also waits for a secondary if it has not asked for the outcomes of the publishes.
-    if (in_transaction && undecided[i].origin.tag == 0) continue;
+    if (undecided[i].origin.tag < (in_transaction ? 1 : first_confirmed_tag)) continue;
     const queue::Outcome outcome = in_transaction ? of_transaction : outcomes[i];
     if (outcome.code != queue::OutcomeCode::ok && outcome.code != queue::OutcomeCode::queue_gone)
       report_refused_publish(*publish, outcome, held);

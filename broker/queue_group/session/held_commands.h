@@ -17,6 +17,10 @@
 
 namespace warren::queue_group {
 
+// Outside atomic transactions, a publish has a lower Origin::tag if no client is told that its
+// message is stored. That applies to publishes without confirms, and to the broker's own writers.
+constexpr std::uint64_t first_confirmed_tag = (std::uint64_t{2} << 61) + 1;
+
 // The queues of a publish or of a part of its body. Empty for other commands.
 std::span<const QueueId> targets_of(const queue::ClientCommand& command);
 // Makes the command own its content, so that it does not keep other messages in memory.

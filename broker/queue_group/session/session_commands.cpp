@@ -23,6 +23,9 @@ constexpr std::size_t kept_commands = 1024;
 // anyway, and acks would wait behind them.
 constexpr std::uint64_t flood_window_bytes = 3u << 20, flood_window_commands = 1024;
 constexpr Milliseconds flood_patience{100};
+// Held commands are sent in rounds, each of which takes at least this fraction of those that are
+// left. A round moves the rest to the front, so rounds of a fixed size would take quadratic time.
+constexpr std::size_t held_round_divisor = 16;
 
 LightPublishers* light_publishers_of(const SessionConfig& config) {
   return config.publish_room ? config.publish_room->light_publishers.get() : nullptr;
@@ -136,7 +139,7 @@ UndecidedCommand SessionCommands::waiting_for(const queue::ClientCommand& comman
     waiting.is_content = !p->content.dead_letter;
     if (waiting.is_content) waiting.deadline = now + config_.publish_timeout;
   } else if (const auto* part = std::get_if<queue::Part>(&command)) {
-    waiting.is_content = true;
+    waiting.is_content = !part->octets.dead_letter;
     bytes += part->octets.size();
   } else if (const auto* s = std::get_if<queue::Settle>(&command)) {
     waiting.told = waiting.origin.tag == 0;
@@ -236,27 +239,33 @@ void SessionCommands::drop_uploads(std::uint64_t key, BootTime now) {
 // settle are still claimed. A settle sent after its own claim would refer to a checkout that the
 // leader has just replaced, and would be refused.
 void SessionCommands::make_batches(CatalogIndex catalog_index, Holdings& holdings, BootTime now) {
-  if (stream_.phase() != Phase::flowing) return;
-  std::span left(unsent_);
   // The commands that were held may be many times more than a group's window.
   const auto is_paced = [this] {
     return held_bytes_ > 0 && stream_.sender().retained_bytes() >= config_.undecided_bytes;
   };
-  while (!left.empty() && !stream_.full() && !is_paced()) {
+  if (stream_.phase() != Phase::flowing || unsent_.empty() || stream_.full() || is_paced()) return;
+  std::span left(unsent_);
+  std::vector<UndecidedCommand> all_waiting = undecided_.take_unsent();
+  const std::size_t most_left = left.size() - left.size() / held_round_divisor;
+  while (!left.empty() && !stream_.full() && (left.size() > most_left || !is_paced())) {
+    const auto waiting = std::span(all_waiting).last(left.size());
     std::size_t count = 0, bytes = 0;
     for (bool together = false; count < left.size() && (bytes < config_.batch_bytes || together);
          ++count) {
       if (count > 0 && !together && borders_large_run(left, count, config_.own_batch_bytes)) break;
-      bytes += undecided_.unsent(count).bytes;
-      together = undecided_.unsent(count).with_next;
+      bytes += waiting[count].bytes;
+      together = waiting[count].with_next;
       if (auto* settle = std::get_if<queue::Settle>(&left[count])) translate(*settle, holdings);
     }
     const auto commands = left.first(count);
     Bytes batch = compressor_.process(encode_batch(catalog_index, commands), commands);
     const BatchNumber number = stream_.submit(batch);
+    undecided_.edit_unsent().assign(waiting.begin(), waiting.begin() + std::ssize(commands));
     undecided_.send(number, count, std::move(batch), now);
     left = left.subspan(count);
   }
+  all_waiting.erase(all_waiting.begin(), all_waiting.end() - std::ssize(left));
+  undecided_.edit_unsent() = std::move(all_waiting);
   unsent_.erase(unsent_.begin(), unsent_.end() - std::ssize(left));
   if (unsent_.empty() && unsent_.capacity() > kept_commands) unsent_.shrink_to_fit();
 }
@@ -379,6 +388,10 @@ void SessionCommands::hold_unsent(std::size_t first) {
 }
 
 void SessionCommands::hold(const queue::ClientCommand& command, UndecidedCommand& waiting) {
+  // No queue may be deleted to make room for dead letters, which their source limits.
+  const bool has_body = std::holds_alternative<queue::Publish>(command) ||
+                        std::holds_alternative<queue::Part>(command);
+  if (has_body && !waiting.is_content) return;
   if (waiting.held_bytes == 0) {
     waiting.held_bytes = held_size_of(command);
     set_held_bytes(held_bytes_ + waiting.held_bytes);

@@ -8,11 +8,11 @@
 namespace warren::queue_group {
 
 void UndecidedCommands::send(BatchNumber number, std::size_t count, Bytes payload, BootTime now) {
-  const auto end = unsent_.begin() + static_cast<std::ptrdiff_t>(count);
-  Batch batch{
-      number, now, std::move(payload), {unsent_.begin(), end}, std::min(unsent_undue_, count)};
+  Batch batch{number, now, std::move(payload), {}, std::min(unsent_undue_, count)};
   unsent_undue_ -= batch.undue;
-  unsent_.erase(unsent_.begin(), end);
+  Commands rest(unsent_.begin() + static_cast<std::ptrdiff_t>(count), unsent_.end());
+  batch.commands = std::exchange(unsent_, std::move(rest));
+  batch.commands.resize(count);
   sent_.push_back(std::move(batch));
 }
 

@@ -10,6 +10,7 @@
 #include "broker/cluster/placement/replica_inventory.h"
 #include "broker/queue_group/cleaner/cleaner_part.h"
 #include "broker/queue_group/parts/stream_transaction_part.h"
+#include "broker/queue_group/session/held_commands.h"
 #include "broker/service/backend/hash_weight_gate.h"
 #include "broker/service/backend/moves/move_agent.h"
 #include "broker/service/backend/regrouper.h"
@@ -22,6 +23,11 @@ namespace {
 
 using cluster::EventSink;
 using cluster::Lane;
+
+// Sessions recognise confirmed publishes, and those of a channel's transaction, by their tags.
+static_assert(queue_group::first_confirmed_tag ==
+                  (std::to_underlying(Purpose::publish) << purpose_shift | 1) &&
+              Purpose::transaction > Purpose::publish);
 
 BackendConfig completed(BackendConfig config, std::size_t reactors) {
   config.member.description.reactors = static_cast<std::uint32_t>(reactors);

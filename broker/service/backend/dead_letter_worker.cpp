@@ -11,6 +11,7 @@ namespace warren::service {
 
 namespace {
 constexpr std::size_t most_told_cycles = 1024;  // beyond this, cycles are reported again
+constexpr std::uint64_t part_tag_flag = std::uint64_t{1} << 63;  // with the number of the upload
 
 queue_group::DeadLetterObstacle obstacle_of(const queue_group::DeadLetterJob& job,
                                             const AddressedLetter& to) {
@@ -131,9 +132,13 @@ bool DeadLetterWorker::has_it(const UnderWay& letter, const AddressedLetter::Tar
   }
 }
 
-// Parts have no tag: should one be lost, its letter is refused.
+// The outcome of a part does not matter: should one be lost, its letter is refused.
 void DeadLetterWorker::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
   for (const queue::CommandOutcome& told : outcomes) {
+    if ((told.origin.tag & part_tag_flag) != 0) {
+      on_part_decided(static_cast<std::uint32_t>(told.origin.tag));
+      continue;
+    }
     auto at = under_way_.upper_bound(told.origin.tag);
     if (at == under_way_.begin()) continue;
     --at;
@@ -171,15 +176,23 @@ void DeadLetterWorker::on_part(std::uint32_t number, const Result<std::optional<
   const Bytes& part = **octets;
   upload.octets += part.size();
   ++upload.sent;
+  // A local group stays writable while its node is unreachable, so its outcome is awaited.
+  upload.awaited = 1;
   for (std::size_t i = 0; i < upload.to.targets.size(); ++i) {
+    const bool is_awaited = is_local(upload.to.targets[i].group);
+    if (is_awaited) ++upload.awaited;
     std::vector<queue::ClientCommand> commands;
-    commands.emplace_back(queue::Part{{channel_, 0},
+    commands.emplace_back(queue::Part{{channel_, is_awaited ? part_tag_flag | number : 0},
                                       upload_id(upload, i),
-                                      {part.owner(), {}, {}, {}, part.view()},
+                                      {part.owner(), {}, {}, {}, part.view(), /*dead_letter=*/true},
                                       upload.to.targets[i].queues});
     groups_.submit(upload.to.targets[i].group, std::move(commands));
   }
-  await_room(number);
+  on_part_decided(number);
+}
+
+void DeadLetterWorker::on_part_decided(std::uint32_t number) {
+  if (--uploads_.at(number).awaited == 0) await_room(number);
 }
 
 // Continues with the next part, or the end, once every target is writable.

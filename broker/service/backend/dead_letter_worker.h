@@ -44,6 +44,7 @@ class DeadLetterWorker final : private GroupSink {
     std::uint32_t number = 0;  // of the first target's upload; each has its own
     std::size_t sent = 0;      // parts
     std::uint64_t octets = 0;
+    std::size_t awaited = 0;  // local groups that have not applied the last part
   };
   struct UnderWay {
     GroupId source;
@@ -65,6 +66,7 @@ class DeadLetterWorker final : private GroupSink {
   queue::UploadId upload_id(const Upload& upload, std::size_t target) const {
     return queue::upload_of(channel_, upload.number + static_cast<std::uint32_t>(target));
   }
+  void on_part_decided(std::uint32_t upload);
   void await_room(std::uint32_t upload);
   void end_upload(std::uint32_t upload);
   void give_up(std::uint32_t upload);

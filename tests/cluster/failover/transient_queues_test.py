@@ -7,6 +7,7 @@ import signal
 import pika
 import pytest
 from fleet import SECRET, Fleet
+from management import Management
 from mqtt_peer import Peer, Will
 from warren_cluster import freeze, wait_until
 
@@ -127,6 +128,36 @@ def test_a_full_queue_that_refuses_a_held_message_ends(nodes):
         for _ in range(2):
             publisher.basic_publish("", "limited", b"")
     wait_until(lambda: "limited" not in names(host), what="the deletion of the queue")
+
+
+def test_a_full_queue_survives_a_held_message_that_was_not_confirmed(nodes):
+    holder, _, host = nodes
+    consumer = channel_on(host, "full", **{"x-max-length": 1, "x-overflow": "reject-publish"})
+    consumer.basic_publish("", "full", b"kept")
+    publisher = channel_on(holder)
+    unconfirmed = publisher.connection.channel()
+    with frozen(host):
+        unconfirmed.basic_publish("", "full", b"refused")
+        unconfirmed.close()  # returns once the message is held
+    # The host answers a count only once it is reachable, and has applied the held message.
+    assert publisher.queue_declare("full", passive=True).method.message_count == 1
+    publisher.queue_declare("after-full")  # follows any deletion that the holder has proposed
+    assert bodies(consumer, "full", 1) == [b"kept"]
+
+
+def test_a_move_to_an_unreachable_queue_keeps_the_originals(nodes):
+    holder, _, host = nodes
+    consumer, publisher = channel_on(host, "destination"), channel_on(holder)
+    publisher.queue_declare("source", durable=True)
+    publisher.basic_publish("", "source", b"original")
+    api = Management(holder.port + 10000)
+    move = ("POST", "warren/queues/%2F/source/move", {"destination": "destination"})
+    with frozen(host):
+        assert "No message is lost" in str(api.ask(*move).body)
+    assert publisher.queue_declare("source", passive=True).method.message_count == 1
+    wait_until(lambda: api.ask(*move).status == 200, what="the move")
+    assert bodies(consumer, "destination", 1) == [b"original"]
+    assert publisher.queue_declare("source", passive=True).method.message_count == 0
 
 
 def test_the_holders_end_ends_only_the_queues_that_it_held_messages_for(nodes):

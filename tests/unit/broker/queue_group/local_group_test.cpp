@@ -12,6 +12,7 @@
 
 #include "broker/base/bytes.h"
 #include "broker/catalog/held_marks.h"
+#include "broker/queue_group/session/held_commands.h"
 #include "broker/queue_group/session/hold_recorder.h"
 #include "tests/support/catalog_fixture.h"
 #include "tests/unit/broker/queue_group/program.h"
@@ -484,12 +485,80 @@ TEST_F(LostHostTest, AQueueThatRefusesAHeldMessageIsDeleted) {
   const QueueId full = declare_limited("1"), roomy = declare_limited("9");
   lose();
   Publish to_all;
+  to_all.origin.tag = first_confirmed_tag;
   to_all.queues = {queue, full, roomy};
   client->submit({to_all, to_all}, now);
   turn(*client);
   come_back();
   EXPECT_FALSE(exists(full));
   EXPECT_TRUE(exists(queue) && exists(roomy));
+}
+
+TEST_F(LostHostTest, AQueueMayRefuseAHeldMessageThatNobodyWasPromised) {
+  meet();
+  const QueueId full = declare_limited("1");
+  lose();
+  Publish unconfirmed = naming(full, {}, 0);
+  unconfirmed.origin.tag = first_confirmed_tag - 1;
+  client->submit({unconfirmed, unconfirmed, naming(full, {}, 0)}, now);
+  turn(*client);
+  come_back();
+  EXPECT_TRUE(exists(full));
+  EXPECT_EQ(ready(full), 1u);
+  EXPECT_EQ(marks(), 0u);
+}
+
+TEST_F(LostHostTest, AFullQueueMayMissAHeldWill) {
+  meet();
+  const QueueId full = declare_limited("0");
+  lose();
+  Publish will = naming(full, {}, 0);
+  will.origin.tag = 1;
+  TransactionStep last = step(TransactionAction::prepare, 1);
+  last.items = 1;
+  last.skips_full = last.skips_unreachable = true;
+  client->submit_whole({TransactionStep(), will, last}, now);
+  turn(*client);
+  commit(1);
+  come_back();
+  EXPECT_TRUE(exists(full));
+  EXPECT_EQ(marks(), 0u);
+}
+
+TEST_F(LostHostTest, ALargeDeadLetterNeitherMarksNorEndsAQueue) {
+  config.held_bytes = 20'000;
+  meet();
+  const QueueId target = declare();
+  const Bytes body = Bytes::copy_of(std::string(30'000, 'x'));
+  const Part part{.upload = upload_of(1, 1),
+                  .octets = {.owner = body.owner(), .body = body.view(), .dead_letter = true},
+                  .queues = {target}};
+  Publish letter = naming(target, part.upload, 2 * body.size());
+  letter.content.dead_letter = true;
+  client->submit({part}, now);
+  turn(*client);
+  lose();
+  client->submit({part, letter}, now);
+  wait(*client, 300ms);
+  EXPECT_EQ(confirmed(), 1u);
+  EXPECT_EQ(client->held().queues(), std::vector{queue});
+  come_back();
+  EXPECT_TRUE(exists(queue) && exists(target));
+  EXPECT_EQ(ready(target), 1u);
+}
+
+// Each round moves all the commands that are left.
+TEST_F(LostHostTest, ManyHeldMessagesAreSentInFewRounds) {
+  config.batch_bytes = config.undecided_bytes = 640;
+  meet();
+  lose();
+  client->submit(std::vector<ClientCommand>(10'000, naming(queue, {}, 0)), now);
+  come_back();
+  EXPECT_LT(ready(queue), 10'000u) << "not all at once";
+  for (int i = 0; i < 20; ++i)
+    settle(*client, front);
+  EXPECT_EQ(ready(queue), 10'001u);
+  EXPECT_TRUE(client->idle());
 }
 
 TEST_F(LostHostTest, ALargeBodyIsHeldWhole) {

@@ -345,6 +345,27 @@ TEST_F(LargeLetters, APartThatIsOutOfReachDropsTheUpload) {
   EXPECT_EQ(told(), "1-");
 }
 
+// A local group is writable even while its node is unreachable.
+TEST_F(LargeLetters, PartsWaitUntilATransientQueueHasThePreviousOne) {
+  catalog::DeclareQueue transient;
+  transient.vhost = "/";
+  transient.name = "t";
+  transient.node = NodeId(1);
+  transient.incarnation = fixture.incarnation();
+  fixture.run(transient);
+  door.snapshot = fixture.snapshot();
+  auto large = letter("end", "t");
+  large.parts = {{{EntryIndex(5), Slot(0)}, 5}, {{EntryIndex(6), Slot(0)}, 5}};
+  take({large});
+  arrive(2, "first");
+  EXPECT_EQ(door.fetched.size(), 3u);
+  const auto& part = std::get<queue::Part>(door.submitted.back());
+  EXPECT_TRUE(part.octets.dead_letter);
+  const queue::CommandOutcome applied{part.origin, {}};
+  door.sink->on_outcomes(std::span(&applied, 1));
+  EXPECT_EQ(door.fetched.size(), 4u);
+}
+
 TEST_F(LargeLetters, PartsWaitForRoom) {
   door.room = false;
   arrive(0, "first");
