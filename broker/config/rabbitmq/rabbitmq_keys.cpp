@@ -56,14 +56,18 @@ constexpr Rule keys[] = {
             "new passwords are hashed with SHA-256; imported users keep their own algorithm",
             "rabbit_password_hashing_sha256"),
     refused("default_permissions",
-            "three patterns are needed: set default_permissions.configure, .write and .read",
+            "three patterns are needed: set default_permissions.configure, .write and .read, "
+            "and remove this setting",
             ".* ^.*$ .*,.*,.*"),
     refused("{,rabbitmq_}amqp1_0.default_user",
             "AMQP 1.0 clients without a login would still become anonymous_login_user. Set that "
-            "key instead, to a user or to none",
+            "key to a user or to none, and then remove this setting",
             "guest"),
-    refused("{,mqtt.,stomp.,stream.}tcp_listen_options.{ip,ifaddr,bind_to_device}",
-            "the port would be open on other addresses too. Write the address in each listener"),
+    refused("{,mqtt.,stomp.,stream.,kafka.}tcp_listen_options.{ip,ifaddr,bind_to_device}",
+            "the port would be open on other addresses too. Write the address in each of the "
+            "protocol's listeners, as in listeners.tcp.default = 127.0.0.1:5672, and then remove "
+            "this setting",
+            "0.0.0.0 :: 0:0:0:0:0:0:0:0 any"),
     refused("management.restrictions.*.disabled",
             "Warren cannot enforce this restriction. Allow only trusted machines to reach the port "
             "(management.tcp.ip), and remove this setting",
@@ -166,8 +170,12 @@ constexpr Rule keys[] = {
             "Warren has only the interceptors that are part of RabbitMQ"),
 
     // Sockets and HTTP.
-    ignored("tcp_listen_options.{nodelay,keepalive}", "it is always on", "true"),
-    ignored("tcp_listen_options tcp_listen_options.* num_acceptors.tcp",
+    ignored("{,mqtt.,stomp.,stream.}tcp_listen_options.{nodelay,keepalive}", "it is always on",
+            "true"),
+    ignored("{,mqtt.,stomp.,stream.}tcp_listen_options{,.linger,.linger.on,.linger.timeout} "
+            "{,mqtt.,stomp.,stream.}tcp_listen_options.{buffer,recbuf,sndbuf,delay_send,dontroute,"
+            "exit_on_close,fd,high_watermark,high_msgq_watermark,low_watermark,low_msgq_watermark,"
+            "port,priority,send_timeout,send_timeout_close,tos} num_acceptors.tcp",
             "the operating system sizes the socket buffers, and Warren's other socket options are "
             "fixed",
             "none"),
@@ -212,19 +220,19 @@ constexpr Rule keys[] = {
             "rabbit_mqtt_retained_msg_store_dets"),
     refused("mqtt.subscription_ttl",
             "offline sessions would lose their messages after a day. Set "
-            "mqtt.max_session_expiry_interval_seconds instead",
+            "mqtt.max_session_expiry_interval_seconds instead, and remove this setting",
             "86400000"),
     ignored("{,web_}{mqtt,stomp}.max_connections",
             "warren.max_connections limits the connections of all protocols together", "infinity"),
-    ignored("{mqtt,stomp}.tcp_listen_options.{nodelay,keepalive}", "it is always on", "true"),
     ignored("web_{mqtt,stomp}.ws_opts.compress", "WebSocket messages are not compressed", "false"),
     ignored("web_{mqtt,stomp}.{ws_opts,cowboy_opts}.*",
             "the size limits and heartbeats of MQTT and STOMP apply over WebSocket too"),
-    ignored("{,web_}{mqtt,stomp}.num_acceptors.tcp {mqtt,stomp}.tcp_listen_options{,.*} "
-            "web_{mqtt,stomp}.use_file_handle_cache",
+    ignored("{,web_}{mqtt,stomp}.num_acceptors.tcp web_{mqtt,stomp}.use_file_handle_cache",
             "Warren's MQTT and STOMP do not have this setting"),
     refused("web_{mqtt,stomp}.allow_origins",
-            "pages of any origin could connect. Write each origin as allow_origins.N", "none"),
+            "pages of any origin could connect. Write each origin as allow_origins.N, and remove "
+            "this setting",
+            "none"),
     ignored("web_{mqtt,stomp}.hsts.policy", "Warren does not send this response header"),
     ignored("stomp.max_frame_size_unauthenticated",
             "initial_frame_max limits a frame before the login"),
@@ -233,14 +241,12 @@ constexpr Rule keys[] = {
     // The stream protocol.
     ignored("stream.{initial_credits,credits_required_for_unblocking}",
             "Warren limits the unconfirmed bytes of all publishers together"),
-    ignored("stream.tcp_listen_options.{nodelay,keepalive}", "it is always on", "true"),
-    ignored("stream.{num_acceptors.tcp,tcp_listen_options,tcp_listen_options.*,replication.*,"
-            "read_ahead*,max_*}",
+    ignored("stream.{num_acceptors.tcp,replication.*,read_ahead*,max_*}",
             "Warren's streams and its stream protocol do not have this setting"),
     unknown_keys("{stream,kafka}.*", "there is no such setting"),
 
     // Features that Warren does not have.
-    ignored("amqp1_0.*", amqp10_built_in),
+    ignored("{,rabbitmq_}amqp1_0.{default_vhost,protocol_strict_mode,convert_*}", amqp10_built_in),
     ignored("federation.*", "a federation link is configured only by its upstream and its policy"),
     ignored("shovel.{local.max_credit,operating_mode,topology.predeclared}",
             "a shovel is configured only by its own definition"),

@@ -23,7 +23,6 @@ constexpr Rule erlang[] = {
             "Warren does not read this argument, so it would miss a file or the node's name. Set "
             "RABBITMQ_CONFIG_FILE or RABBITMQ_NODENAME instead"),
     refused("rabbitmq_shovel.shovels*", "each static shovel must be written as {name, [settings]}"),
-    ignored("rabbitmq_amqp1_0.*", amqp10_built_in),
     ignored("default_users.*", "write each user as default_users.NAME.* in rabbitmq.conf"),
     ignored("track_auth_attempt_source rabbitmq_web_*_examples.*", absent_part),
     ignored("*", absent_part),

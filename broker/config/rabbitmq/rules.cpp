@@ -43,7 +43,7 @@ std::optional<UnknownKey> as_unknown_key(const Rule& rule, const Entry& entry) {
   UnknownKey unknown = unknown_key(entry.place, entry.key);
   if ((has_dot && unknown.is_near()) || (rule.is_catch_all && !is_erlang)) return unknown;
   const bool is_unlisted = rule.is_catch_all || rule.names == "*";
-  if (is_erlang && is_unlisted && resembles_access_key(unknown)) return unknown;
+  if (is_erlang && is_unlisted && resembles_access_key(unknown, entry.value)) return unknown;
   return std::nullopt;
 }
 
@@ -102,8 +102,9 @@ const Rule* find_rule(std::span<const Rule> rules, std::string_view name) {
 bool follow(const Rule& rule, const Entry& entry, Report& report) {
   if (rule.treatment == Treatment::applied || holds(rule, entry.value)) return true;
   const std::optional<UnknownKey> unknown = as_unknown_key(rule, entry);
-  const bool is_misspelt = rule.treatment == Treatment::ignored && unknown &&
-                           (entry.origin != Origin::erlang || resembles_access_key(*unknown));
+  const bool is_misspelt =
+      rule.treatment == Treatment::ignored && unknown &&
+      (entry.origin != Origin::erlang || resembles_access_key(*unknown, entry.value));
   if (is_misspelt) {
     report.problems.push_back(fmt::format(
         "{}{} is refused: it is not a setting, and {}. The nearest key is {}. Correct the key, or "

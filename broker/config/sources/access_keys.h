@@ -11,13 +11,13 @@ namespace warren::config {
 
 inline constexpr std::string_view may_leave_access_open = "ignoring it could leave access open";
 
-// Whether the nearest setting restricts access, and differs only by a slip.
+// Whether the nearest setting restricts access, and differs only by a slip or an abbreviation.
 bool is_near_access_key(const UnknownKey& unknown);
-// The same, or the name has a word that only such settings have.
-bool resembles_access_key(const UnknownKey& unknown);
+// The same, or the name has a word that only such settings have, or it gives a port an address.
+bool resembles_access_key(const UnknownKey& unknown, std::string_view value);
 
 // Adds a problem for each variable that resembles one which restricts access, unless that is set
-// too, or one of `settings` refers to the variable as $(NAME).
+// too, its value restricts nothing, or one of `settings` refers to it as $(NAME).
 void refuse_misspelt_access_variables(const Entries& variables, const Entries& settings,
                                       Report& report);
 
