@@ -6,11 +6,15 @@
 #include <rocksdb/iterator.h>
 #include <rocksdb/options.h>
 #include <rocksdb/slice.h>
+#include <rocksdb/status.h>
 
+#include <expected>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -24,17 +28,20 @@ namespace warren::storage {
 
 namespace {
 
-std::optional<raft::Configuration> latest_configuration(rocksdb::DB& db,
-                                                        rocksdb::ColumnFamilyHandle& log,
-                                                        rocksdb::ColumnFamilyHandle& state,
-                                                        raft::GroupId group) {
+std::expected<std::optional<raft::Configuration>, std::string> latest_configuration(
+    rocksdb::DB& db, rocksdb::ColumnFamilyHandle& log, rocksdb::ColumnFamilyHandle& state,
+    raft::GroupId group) {
   std::optional<raft::Configuration> latest;
   raft::Index covered;
-  if (std::string record; db.Get({}, &state, state_key(StateTag::snapshot, group), &record).ok())
-    if (auto snapshot = decode_snapshot(record)) {
-      covered = snapshot->meta.index;
-      latest = std::move(snapshot->meta.configuration);
-    }
+  std::string record;
+  const rocksdb::Status found = db.Get({}, &state, state_key(StateTag::snapshot, group), &record);
+  if (!found.IsNotFound()) {
+    if (!found.ok()) return std::unexpected(found.ToString());
+    auto snapshot = decode_snapshot(record);
+    if (!snapshot) return std::unexpected("a snapshot's record is damaged");
+    covered = snapshot->meta.index;
+    latest = std::move(snapshot->meta.configuration);
+  }
   const std::string end = log_key(group.next(), raft::Index(), 0);
   const rocksdb::Slice bound = end;
   rocksdb::ReadOptions options;
@@ -43,21 +50,32 @@ std::optional<raft::Configuration> latest_configuration(rocksdb::DB& db,
   for (records->Seek(log_key(group, covered.next(), 0)); records->Valid(); records->Next()) {
     std::string_view data = records->value().ToStringView();
     const auto entry = parse_log_record_head(raft::Index(), data);
-    if (entry && entry->kind == raft::EntryKind::configuration)
-      latest = raft::decode_configuration(data);
+    if (!entry || entry->kind != raft::EntryKind::configuration) continue;
+    latest = raft::decode_configuration(data);
+    if (!latest) return std::unexpected("a log entry is damaged");
   }
+  if (!records->status().ok()) return std::unexpected(records->status().ToString());
   return latest;
 }
 
 }  // namespace
 
-std::optional<unsigned> peek_store_version(const std::string& directory) {
-  const auto marker = read_store_marker(*rocksdb::Env::Default(), directory).value_or(std::nullopt);
-  return marker && marker->ready ? std::optional(marker->version) : std::nullopt;
+std::expected<std::optional<unsigned>, std::string> peek_store_version(
+    const std::string& directory) {
+  // RocksDB reports a file in an inaccessible directory as missing.
+  std::error_code error;
+  (void)std::filesystem::exists(directory + "/CURRENT", error);
+  if (error) return std::unexpected(error.message());
+  rocksdb::Env& env = *rocksdb::Env::Default();
+  const auto marker = read_store_marker(env, directory);
+  if (!marker) return std::unexpected(marker.error().text);
+  if (!*marker && has_rocksdb_files(env, directory))
+    return std::unexpected("the store's marker file is missing");
+  return *marker && (*marker)->ready ? std::optional((*marker)->version) : std::nullopt;
 }
 
-std::optional<raft::Configuration> peek_configuration(const std::string& directory,
-                                                      raft::GroupId group) {
+std::expected<std::optional<raft::Configuration>, std::string> peek_configuration(
+    const std::string& directory, raft::GroupId group) {
   const std::unique_ptr<rocksdb::Env> env =
       rocksdb::NewCompositeEnv(std::make_shared<LinkingFileSystem>(
           rocksdb::FileSystem::Default(), LinkingFileSystem::Writes::unchanged));
@@ -72,8 +90,8 @@ std::optional<raft::Configuration> peek_configuration(const std::string& directo
       {rocksdb::kDefaultColumnFamilyName, {}}, {"log", {}}, {"state", {}}};
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::DB* opened = nullptr;
-  if (!rocksdb::DB::OpenForReadOnly(options, directory, families, &handles, &opened).ok())
-    return std::nullopt;
+  const auto status = rocksdb::DB::OpenForReadOnly(options, directory, families, &handles, &opened);
+  if (!status.ok()) return std::unexpected(status.ToString());
   const std::unique_ptr<rocksdb::DB> db(opened);
   auto configuration = latest_configuration(*db, *handles[1], *handles[2], group);
   for (rocksdb::ColumnFamilyHandle* handle : handles)

@@ -1,7 +1,9 @@
 // What a store says about itself before it is opened. These functions take no lock and change no
-// file. If they find nothing, Database::open reports why. Any thread.
+// file. An error says why the store cannot be read, but only Database::open explains damage. Any
+// thread.
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <string>
 
@@ -9,10 +11,13 @@
 
 namespace warren::storage {
 
-std::optional<unsigned> peek_store_version(const std::string& directory);
+// Nothing: there is no store, or its creation has not finished.
+std::expected<std::optional<unsigned>, std::string> peek_store_version(
+    const std::string& directory);
 
-// The group's latest configuration, committed or not. It replays the write-ahead log in memory.
-std::optional<raft::Configuration> peek_configuration(const std::string& directory,
-                                                      raft::GroupId group);
+// The group's latest configuration, committed or not, or nothing if the store lacks the group. It
+// replays the write-ahead log in memory.
+std::expected<std::optional<raft::Configuration>, std::string> peek_configuration(
+    const std::string& directory, raft::GroupId group);
 
 }  // namespace warren::storage

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <expected>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -53,15 +54,17 @@ bool names_other_nodes(const config::Settings& settings) {
 
 // The settings of a node that others have joined need not name them. Every node has a replica of
 // the catalog.
-bool store_has_other_nodes(const std::string& data_dir) {
+std::expected<bool, std::string> store_has_other_nodes(const std::string& data_dir) {
   const std::string store = data_dir + "/store";
   const auto version = storage::peek_store_version(store);
-  if (!version) return false;
+  if (!version) return std::unexpected(version.error());
+  if (!*version) return false;
   // Earlier releases also let nodes of the same machine join a node with this mark.
-  if (*version >= catalog::level_6.value && DataDirectory(data_dir).is_loopback_only())
+  if (**version >= catalog::level_6.value && DataDirectory(data_dir).is_loopback_only())
     return false;
   const auto members = storage::peek_configuration(store, raft::GroupId(catalog_group_id.value));
-  return members && members->voters.size() + members->learners.size() > 1;
+  if (!members) return std::unexpected(members.error());
+  return *members && (*members)->voters.size() + (*members)->learners.size() > 1;
 }
 
 void keep_on_loopback(config::Endpoint& listener) {
@@ -159,7 +162,14 @@ Result<void> check_cluster_credential(const config::Settings& settings) {
   if (has_cluster_credential(settings)) return {};
   if (names_other_nodes(settings))
     return refuse_without_credential("this node's settings name other nodes");
-  if (store_has_other_nodes(settings.data_dir))
+  const auto is_member = store_has_other_nodes(settings.data_dir);
+  if (!is_member)
+    return fail(unreadable_store,
+                fmt::format("cannot read {}/store: {}. This node has no cluster secret, and needs "
+                            "one if its store names other nodes. Run the command as a user who can "
+                            "read the store, or set cluster.secret",
+                            settings.data_dir, is_member.error()));
+  if (*is_member)
     return refuse_without_credential("this node is a member of a cluster with other nodes");
   return {};
 }

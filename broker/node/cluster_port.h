@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "broker/base/error.h"
 #include "broker/base/result.h"
 #include "broker/config/settings.h"
 #include "broker/node/data_directory.h"
@@ -21,8 +22,13 @@ struct ClusterPortFacts {
   bool has_seeds = false;  // from the settings, or from join_cluster
 };
 
-// Fails if the settings or the store name other nodes, and the node has neither a secret nor
-// `cluster.tls = only`. It changes no file, so the previous release can start again.
+// After this error, a start opens the store and checks again, because opening explains damage
+// better, and may repair it.
+inline constexpr ReplyCode unreadable_store = ReplyCode::resource_error;
+
+// Unless the node has a secret or `cluster.tls = only`, fails if the settings or the store name
+// other nodes, and with `unreadable_store` if that is unknown. It changes no file, so the previous
+// release can start again.
 Result<void> check_cluster_credential(const config::Settings& settings);
 
 // Fails if the clients of this TLS listener could join the cluster with their certificates. Reads

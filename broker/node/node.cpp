@@ -388,7 +388,8 @@ Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
 Result<void> Node::start(const std::atomic<bool>& stopping) {
   runtime::log_info("node {} starts; data in {}", settings_.node_name, settings_.data_dir);
   tell_service_manager(ServiceState::starting, "opening " + settings_.data_dir);
-  if (auto checked = check_cluster_credential(settings_); !checked) return checked;
+  Result<void> credential = check_cluster_credential(settings_);
+  if (!credential && credential.error().code != unreadable_store) return credential;
   const auto secret = read_secret(settings_);
   if (!secret) return std::unexpected(secret.error());
   if (auto loaded = tls_contexts_.load(settings_, certificates_); !loaded) return loaded;
@@ -399,6 +400,8 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   const auto seeds = data_directory_.begin_join();
   if (!seeds) return std::unexpected(seeds.error());
   if (auto opened = open_storage(stopping); !opened) return opened;
+  if (!credential) credential = check_cluster_credential(settings_);
+  if (!credential) return credential;
   reactors_ = std::make_unique<runtime::ReactorPool>("reactor", reactor_count(settings_));
   const cluster::LaneConfig lanes = lane_config(settings_);
   cluster::MemberConfig member = member_config(settings_, DiskId(identity_->disk_id()));

@@ -1,5 +1,6 @@
 """Only nodes that belong come in; and what a cluster of the released program can do."""
 
+import os
 import subprocess
 
 import pytest
@@ -57,6 +58,29 @@ def test_a_node_can_be_joined_only_while_it_has_a_configured_secret(fleet, tmp_p
     one.kill().start(f"cluster.secret_file = {saved}").ready()
     assert two.ready().has_all()
     expect_refusal(one, "# only the store names the other node")
+
+
+def test_a_store_that_cannot_be_read_does_not_count_as_that_of_a_single_node(fleet):
+    one = fleet.nodes[0].start().ready().kill()
+    without_secret(one)
+    current = one.data / "store/CURRENT"
+    current.unlink()
+    assert one.start().process.wait(60) == 1
+    assert f"{current}: the file is missing. Nothing was changed" in one.log()
+
+    def check():
+        ordinary = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] if os.getuid() == 0 else []
+        checked = subprocess.run([*ordinary, *one.process.args, "--check"], capture_output=True,
+                                 text=True, timeout=60, check=False)
+        assert checked.returncode == 1
+        return checked.stderr
+
+    assert f"cannot read {one.data}/store" in check()
+    one.data.chmod(0)
+    try:
+        assert "Permission denied" in check()
+    finally:
+        one.data.chmod(0o750)
 
 
 def test_a_member_that_is_down_does_not_leave_the_cluster_open(fleet):

@@ -56,11 +56,11 @@ class ClosedStore : public testing::Test {
 TEST_F(ClosedStore, HasTheLatestConfigurationOfTheSnapshotAndTheLog) {
   append(1, alone_);
   snapshot(2, joined_);
-  EXPECT_EQ(peek_configuration(dir_.path(), group_one), joined_);
+  EXPECT_EQ(peek_configuration(dir_.path(), group_one).value(), joined_);
   append(3, alone_);
   store_.reset();
-  EXPECT_EQ(peek_configuration(dir_.path(), group_one), alone_);
-  EXPECT_EQ(peek_configuration(dir_.path(), raft::GroupId(0)), std::nullopt);
+  EXPECT_EQ(peek_configuration(dir_.path(), group_one).value(), alone_);
+  EXPECT_EQ(peek_configuration(dir_.path(), raft::GroupId(0)).value(), std::nullopt);
 }
 
 TEST_F(ClosedStore, IsReadWithoutAChangeEvenIfItsLastWriteIsTorn) {
@@ -69,8 +69,8 @@ TEST_F(ClosedStore, IsReadWithoutAChangeEvenIfItsLastWriteIsTorn) {
   for (const auto& [path, facts] : files())
     if (path.ends_with(".log")) std::ofstream(path, std::ios::app) << "the start of a record";
   const auto before = files();
-  EXPECT_EQ(peek_store_version(dir_.path()), 1U);
-  EXPECT_EQ(peek_configuration(dir_.path(), group_one), joined_);
+  EXPECT_EQ(peek_store_version(dir_.path()).value(), 1U);
+  EXPECT_EQ(peek_configuration(dir_.path(), group_one).value(), joined_);
   EXPECT_EQ(files(), before);
 }
 
@@ -80,13 +80,24 @@ TEST_F(ClosedStore, IsReadFromSeveralWriteAheadLogs) {
   append(3, joined_);
   ASSERT_TRUE(store_->database->db().SyncWAL().ok());
   store_.reset();
-  EXPECT_EQ(peek_configuration(dir_.path(), group_one), joined_);
+  EXPECT_EQ(peek_configuration(dir_.path(), group_one).value(), joined_);
+}
+
+TEST_F(ClosedStore, IsNotMistakenForAnEmptyOneIfItIsDamaged) {
+  append(1, joined_);
+  store_.reset();
+  std::ofstream(dir_.path() + "/CURRENT") << "MANIFEST-999999\n";
+  EXPECT_FALSE(peek_configuration(dir_.path(), group_one).has_value());
+  std::ofstream(dir_.path() + "/warren-store") << "damaged";
+  EXPECT_FALSE(peek_store_version(dir_.path()).has_value());
+  std::filesystem::remove(dir_.path() + "/warren-store");
+  EXPECT_FALSE(peek_store_version(dir_.path()).has_value());
 }
 
 TEST_F(ClosedStore, IsNotCreatedIfItIsMissing) {
   const std::string missing = dir_.path() + "/missing";
-  EXPECT_EQ(peek_store_version(missing), std::nullopt);
-  EXPECT_EQ(peek_configuration(missing, group_one), std::nullopt);
+  EXPECT_EQ(peek_store_version(missing).value(), std::nullopt);
+  EXPECT_FALSE(peek_configuration(missing, group_one).has_value());
   EXPECT_FALSE(std::filesystem::exists(missing));
 }
 
