@@ -102,16 +102,22 @@ Checked<Folder::Choice> Folder::choose_backup(const std::string& cluster_id) con
     source.newest = name;
     if (!name.ends_with(incomplete_suffix)) source.complete = name;
   }
-  const auto chosen = sources.size() == 1 ? sources.begin() : sources.find(cluster_id);
-  for (const auto& [name, error] : unreadable)
-    if (sources.empty() || (chosen != sources.end() && name > chosen->second.preferred() &&
-                            !name.ends_with(incomplete_suffix)))
-      return failure(error.text + ". Choose another backup with --backup");
-  if (chosen != sources.end()) return Choice{chosen->second.preferred(), chosen->second.newest};
   std::vector<std::string> choices;
   choices.reserve(sources.size());
   for (const auto& [id, source] : sources)
     choices.push_back(fmt::format("{} of cluster '{}' ({})", source.preferred(), source.name, id));
+  if (sources.empty() && !unreadable.empty()) return std::unexpected(unreadable.back().second);
+  // Unless the cluster has a readable backup, any unreadable one may be its own.
+  const auto own = sources.find(cluster_id);
+  for (const auto& [name, error] : unreadable)
+    if (own == sources.end() ||
+        (name > own->second.preferred() && !name.ends_with(incomplete_suffix)))
+      return failure(
+          fmt::format("{}. That backup may be the right one. Choose another with "
+                      "--backup. The newest readable ones are: {}",
+                      error.text, fmt::join(choices, ", ")));
+  const auto chosen = sources.size() == 1 ? sources.begin() : own;
+  if (chosen != sources.end()) return Choice{chosen->second.preferred(), chosen->second.newest};
   return failure(
       fmt::format("{} has backups of several clusters, and none of this one. Choose one with "
                   "--backup. The newest are: {}",

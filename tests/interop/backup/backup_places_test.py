@@ -1,5 +1,6 @@
 """Where warrenctl writes, who can read it, and which backup of a shared folder it restores."""
 
+import json
 import pathlib
 import stat
 import subprocess
@@ -48,13 +49,19 @@ def test_a_restore_takes_no_other_clusters_backup_by_itself(tmp_path: Path) -> N
             channel.basic_publish("", "orders", body)
         ctl(port, "backup", "--keep", 1, tmp_path)
     ctl(PRODUCTION, "purge_queue", "orders")
-    ctl(PRODUCTION, "restore", "--queue", "orders", tmp_path)
+    assert "another cluster" not in ctl(PRODUCTION, "restore", "--queue", "orders", tmp_path)
 
     names = sorted(path.name for path in tmp_path.glob("0*"))
     for selection in (), ("--queue", "orders"):
         refusal = ctl(NEW, "restore", *selection, tmp_path, code=65)
         assert len(names) == 2 and all(name in refusal for name in names)
-    ctl(NEW, "restore", "--backup", names[0], tmp_path)
+    source = json.loads((tmp_path / names[0] / "manifest.json").read_text())
+    named = f"of another cluster, '{source['cluster_name']}' ({source['cluster_id']})"
+    assert named in ctl(NEW, "restore", "--backup", names[0], tmp_path)
+    copy = ("--queue", "orders", "--to-queue", "copy", tmp_path)
+    assert named in ctl(NEW, "--quiet", "restore", "--backup", names[0], *copy)
+    (tmp_path / names[0] / "manifest.json").write_text("{}")
+    assert "is damaged" in ctl(PRODUCTION, "restore", *copy, code=65)
     for port in PRODUCTION, NEW:
         with connect(port) as connection:
             assert connection.channel().basic_get("orders")[2] == b"real"

@@ -19,6 +19,7 @@
 #include "broker/ctl/backup/restore/saved_state.h"
 #include "broker/ctl/backup/restore/topic_locks.h"
 #include "broker/ctl/backup/restore/topic_replacement.h"
+#include "broker/ctl/format.h"
 #include "broker/ctl/progress.h"
 #include "broker/queue/backup/restored_state.h"
 
@@ -78,14 +79,29 @@ class RestoreRun {
   bool is_partial() const { return selection_.vhost.has_value(); }
   bool is_resumable() const { return entry_.id != 0; }
 
+  Checked<> announce(const json::object& manifest) const {
+    const auto target = describe_cluster(options_);
+    if (!target) return std::unexpected(target.error());
+    const std::string id = json_util::text_at(manifest, "cluster_id");
+    std::string backup = name_;
+    if (id != json_util::text_at(*target, "cluster_id")) {
+      backup += fmt::format(" of another cluster, '{}' ({})",
+                            json_util::text_at(manifest, "cluster_name"), id);
+      if (options_.quiet || is_for_programs(options_.formatter))
+        warn_of_restore("restoring backup " + backup);
+    }
+    say(options_, fmt::format("{} backup {} ...",
+                              is_resumed_ ? "Resuming the restore of" : "Restoring", backup));
+    return {};
+  }
+
   Checked<> make_plan() {
     auto manifest = folder_.manifest(name_);
     if (!manifest) return std::unexpected(manifest.error());
     const std::string cluster_id = json_util::text_at(*manifest, "cluster_id");
     const auto& unfinished = journal_.unfinished();
     is_resumed_ = unfinished && unfinished->backup == name_ && unfinished->cluster_id == cluster_id;
-    say(options_, fmt::format("{} backup {} ...",
-                              is_resumed_ ? "Resuming the restore of" : "Restoring", name_));
+    if (auto announced = announce(*manifest); !announced) return announced;
     const auto text = folder_.read(name_, (*manifest)["definitions"]);
     if (!text) return std::unexpected(text.error());
     boost::system::error_code error;

@@ -108,6 +108,17 @@ TEST_F(BackupFolder, ARestoreDoesNotIgnoreADamagedBackupThatMayBeTheNewest) {
   EXPECT_TRUE(choice_for("b").starts_with("0000003"));
 }
 
+TEST_F(BackupFolder, ARestoreTakesNoOtherClustersBackupWhileOneIsUnreadable) {
+  take("a", 9);
+  take("b", 9);
+  const std::string first = Folder::open_to_read(path).value().backups()[0];
+  ASSERT_TRUE(write_whole(Path(path) / first / "manifest.json", "{}"));
+  const std::string refusal = choice_for("a");
+  for (const char* part : {"is damaged", "--backup", "0000002-"})
+    EXPECT_TRUE(refusal.contains(part)) << refusal;
+  EXPECT_TRUE(choice_for("b").starts_with("0000002"));
+}
+
 TEST_F(BackupFolder, StartingAfreshDeletesOnlyWhatNoBackupCanNeed) {
   const Path used = take("a", 1);
   const auto add_file = [](const Folder& folder) {
