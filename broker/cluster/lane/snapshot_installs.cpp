@@ -73,13 +73,16 @@ bool PendingInstall::put(proto::SnapshotPart& part) {
 
 // A node of 0.5.0 does not say which entries were settled during the transfer. Its next snapshot
 // shows it: settled entries are not named again, but those that damage hides are missing again.
-bool PendingInstall::is_complete(bool lists_settled) {
+// Another leader's snapshot shows nothing, because its store may have other gaps.
+bool PendingInstall::is_complete(const proto::SnapshotPart& last) {
   storage::IndexRuns missing =
       storage::difference_of(storage::difference_of(needed_, present_), settled_);
-  storage::IndexRuns& before = refusals_[group_];
-  const bool is_repeated = !storage::intersection_of(missing, before).empty();
-  if (missing.empty() ||
-      (!lists_settled && ((!before.empty() && !is_repeated) || may_lack_entries(lane_)))) {
+  if (!last.lists_settled() && may_lack_entries(lane_)) missing.clear();
+  const raft::Term term(last.term());
+  Refusal& before = refusals_[group_];
+  const bool is_retry = before.term == term && !before.missing.empty();
+  const bool is_repeated = is_retry && !storage::intersection_of(missing, before.missing).empty();
+  if (missing.empty() || (!last.lists_settled() && is_retry && !is_repeated)) {
     refusals_.erase(group_);
     return true;
   }
@@ -88,14 +91,14 @@ bool PendingInstall::is_complete(bool lists_settled) {
         "group {}: refused a snapshot that lacks entry {}, and waits for another one. If none is "
         "installed, check the disk of the group's leader, and transfer the leadership",
         group_.value, missing.front().first.value);
-  before = std::move(missing);
+  before = {term, std::move(missing)};
   return false;
 }
 
 void PendingInstall::take(proto::SnapshotPart part, std::function<void(bool)> done) {
   if ((!install_ && !begin(part)) || !put(part)) return done(false);
   if (!part.last()) return install_->when_room([done = std::move(done)] { done(true); });
-  if (!is_complete(part.lists_settled())) return done(false);
+  if (!is_complete(part)) return done(false);
   install_->commit(meta_, [this, done = std::move(done)] {
     install_.reset();
     lane_.groups().find(group_)->finish_install(meta_, lane_.reactor().now());

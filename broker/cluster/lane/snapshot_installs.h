@@ -31,8 +31,11 @@ class PendingInstall {
  public:
   using Taken = std::function<void(bool)>;
 
-  // For each group of a lane: the entries for whose lack its last snapshot was refused.
-  using Refusals = std::map<GroupId, storage::IndexRuns>;
+  struct Refusal {
+    raft::Term term;  // identifies the leader that sent the snapshot
+    storage::IndexRuns missing;
+  };
+  using Refusals = std::map<GroupId, Refusal>;  // the last one of each group of a lane
 
   PendingInstall(Lane& lane, storage::GroupLog& log, Refusals& refusals);
   ~PendingInstall();
@@ -48,7 +51,7 @@ class PendingInstall {
  private:
   bool begin(const proto::SnapshotPart& part);
   bool put(proto::SnapshotPart& part);
-  bool is_complete(bool lists_settled);
+  bool is_complete(const proto::SnapshotPart& last);
 
   Lane& lane_;
   storage::GroupLog& log_;

@@ -63,6 +63,7 @@ class SnapshotInstallTest : public LaneTest {
     const raft::MemberId self = lanes->at(0).groups().driver().self(group_id);
     peers::encode(self, *message.mutable_to());
     message.set_group(group_id.value);
+    message.set_term(leader_term);
     message.set_snapshot_index(13);
     message.set_snapshot_term(1);
     message.set_configuration(raft::encode_configuration({{self, {2, 2, 1}}, {}}));
@@ -86,6 +87,7 @@ class SnapshotInstallTest : public LaneTest {
   storage::TempDir dir;
   storage::TestStore disk{dir.path()};
   PendingInstall::Refusals refusals;
+  std::uint64_t leader_term = 1;
 };
 
 TEST_F(SnapshotInstallTest, IsRefusedUntilEveryNamedEntryComes) {
@@ -103,6 +105,13 @@ TEST_F(SnapshotInstallTest, FromThePreviousReleaseIsRefusedWhileTheSameEntryIsMi
   EXPECT_FALSE(installs({11, 12}, std::nullopt));
   EXPECT_FALSE(installs({11, 12}, std::nullopt));
   EXPECT_TRUE(installs({12, 13}, std::nullopt));
+}
+
+TEST_F(SnapshotInstallTest, FromAnotherLeaderOfThePreviousReleaseIsRefusedForAnotherGap) {
+  EXPECT_FALSE(installs({11, 12}, std::nullopt));
+  ++leader_term;
+  EXPECT_FALSE(installs({12, 13}, std::nullopt));
+  EXPECT_FALSE(installs({12, 13}, std::nullopt));
 }
 
 }  // namespace
