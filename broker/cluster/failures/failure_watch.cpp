@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/catalog/failed_groups.h"
+#include "broker/catalog/recovery_marks.h"
 #include "broker/cluster/failures/failed_group.h"
 #include "broker/inspect/suspension_alarm.h"
 #include "broker/runtime/log.h"
@@ -67,6 +68,17 @@ std::string describe_suspension(const raft_group::Suspension& suspension,
                 failure.group));
 }
 
+// A replica that leads has applied every entry that a forced recovery has kept.
+void update_marks(GroupId id, const raft_group::Group& led, const FailureWatch::Parts& with) {
+  const catalog::Snapshot& catalog = *with.leaders.catalog;
+  if (catalog::has_failure_mark(catalog.parameters(), id))
+    with.define(
+        catalog::DeleteParameter{"", catalog::internal_component, catalog::failure_mark(id)});
+  if (id == catalog_group_id) return;
+  if (auto mark = catalog::mark_recovery(catalog, id, led.replica().state().applied()))
+    with.define(*std::move(mark));
+}
+
 }  // namespace
 
 void FailureWatch::tick(BootTime now) {
@@ -85,10 +97,8 @@ void FailureWatch::tick(BootTime now) {
     const raft_group::Group& group = *with_.groups.find(id);
     if (group.is_suspended())
       watch(id, group, now);
-    else if (group.replica().leads() &&
-             catalog::has_failure_mark(with_.leaders.catalog->parameters(), id))
-      with_.define(
-          catalog::DeleteParameter{"", catalog::internal_component, catalog::failure_mark(id)});
+    else if (group.replica().leads())
+      update_marks(id, group, with_);
   }
 }
 

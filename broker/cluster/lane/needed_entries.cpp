@@ -3,13 +3,14 @@
 #include <optional>
 #include <string>
 
+#include "broker/catalog/recovery_marks.h"
 #include "broker/queue_group/parts/part_set.h"
 
 namespace warren::cluster {
 
-bool may_lack_entries(Lane& lane) {
+raft::Index may_lack_through(Lane& lane, GroupId id) {
   const auto& catalog = lane.sessions().leaders().catalog;
-  return catalog && !catalog->layout().former_ids.empty();
+  return raft::Index(catalog ? catalog::may_lack_through(*catalog, id).value : 0);
 }
 
 // A suspended leader still passes its log on.
@@ -17,7 +18,8 @@ std::optional<storage::IndexRuns> list_entries(Lane& lane, GroupId id, peers::En
   const raft_group::Group* group = lane.groups().find(id);
   if (group == nullptr || (!group->is_readable() && !group->is_suspended())) return std::nullopt;
   if (which == peers::EntryList::of_snapshot) return group->snapshots().snapshot_entries();
-  return may_lack_entries(lane) ? storage::IndexRuns() : group->snapshots().named_entries();
+  return storage::difference_of(group->snapshots().named_entries(),
+                                {{raft::Index(), may_lack_through(lane, id)}});
 }
 
 SnapshotNeeds::SnapshotNeeds() : state_(std::make_unique<queue_group::QueueState>()) {

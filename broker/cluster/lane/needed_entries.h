@@ -13,8 +13,8 @@
 
 namespace warren::cluster {
 
-// After a forced recovery, a state may name entries that no replica has.
-bool may_lack_entries(Lane& lane);
+// Up to this index, a forced recovery may have left the state naming entries that no replica has.
+raft::Index may_lack_through(Lane& lane, GroupId id);
 // Answers a snapshot's sender: see peers::ListEntries.
 std::optional<storage::IndexRuns> list_entries(Lane& lane, GroupId id, peers::EntryList which);
 

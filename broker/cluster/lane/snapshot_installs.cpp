@@ -77,7 +77,8 @@ bool PendingInstall::put(proto::SnapshotPart& part) {
 bool PendingInstall::is_complete(const proto::SnapshotPart& last) {
   storage::IndexRuns missing =
       storage::difference_of(storage::difference_of(needed_, present_), settled_);
-  if (!last.lists_settled() && may_lack_entries(lane_)) missing.clear();
+  if (!last.lists_settled())
+    missing = storage::difference_of(missing, {{raft::Index(), may_lack_through(lane_, group_)}});
   const raft::Term term(last.term());
   Refusal& before = refusals_[group_];
   const bool is_retry = before.term == term && !before.missing.empty();

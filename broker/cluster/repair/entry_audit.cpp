@@ -71,7 +71,8 @@ void EntryAudit::on_read(const std::vector<storage::ReadEntry>& reads) {
     if (read.entry || !group->replica().names(EntryIndex(read.index.value))) continue;
     if (!read.error.empty()) report_({group_, read.index, read.error});
     // A replica that is catching up names entries that were settled before its snapshot was sent.
-    else if (!may_lack_entries(lane_) && group->is_current(lane_.reactor().now()))
+    else if (read.index > may_lack_through(lane_, GroupId(group_.value)) &&
+             group->is_current(lane_.reactor().now()))
       report_({group_, read.index, storage::missing_entry});
   }
   piece_entries_ = std::clamp<std::size_t>(piece_entries_ * audit_piece_bytes / cost, 1,

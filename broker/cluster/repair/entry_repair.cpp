@@ -44,7 +44,9 @@ void EntryRepair::on_damage(const storage::Damage& damage) {
       return;
     repair.due = {};
   }
-  log_.on_found(group, index, error);  // the next read may succeed: a deleted file is still open
+  // Log an error now, because the next read may succeed: a deleted file is still open. An absent
+  // entry may just have been settled, which on_own_read() finds out.
+  if (error != storage::missing_entry) log_.on_found(group, index, error);
   start_due();
 }
 
@@ -111,7 +113,8 @@ void EntryRepair::on_own_read(Key key, const storage::ReadEntry& read,
     return;
   }
   const raft_group::Group* group = find(key);
-  const bool is_missing = group != nullptr && group->is_readable() && !may_lack_entries(lane_) &&
+  const bool is_missing = group != nullptr && group->is_readable() &&
+                          key.second > may_lack_through(lane_, GroupId(key.first.value)) &&
                           group->replica().names(EntryIndex(key.second.value));
   if (read.error.empty() && !is_missing) {
     store_.release_reads(key.first, read);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "broker/base/codec.h"
+#include "broker/catalog/recovery_marks.h"
 #include "broker/peers/raft_codec.h"
 #include "broker/queue/settings.h"
 #include "broker/queue_group/queue_state.h"
@@ -112,6 +113,18 @@ TEST_F(SnapshotInstallTest, FromAnotherLeaderOfThePreviousReleaseIsRefusedForAno
   ++leader_term;
   EXPECT_FALSE(installs({12, 13}, std::nullopt));
   EXPECT_FALSE(installs({12, 13}, std::nullopt));
+}
+
+TEST_F(SnapshotInstallTest, MayLackOnlyEntriesFromBeforeAForcedRecovery) {
+  fixture.run(catalog::RaiseLevel{catalog::recovery_marks_level});
+  fixture.run(catalog::PutParameter{"", catalog::internal_component,
+                                    catalog::recovery_mark(GroupId(1)), "[1,12]"});
+  fixture.run(catalog::Recover{
+      .cluster_id = 8, .former_ids = {7}, .survivors = {NodeId(1)}, .groups = {{GroupId(1)}}});
+  tell_catalog();
+  EXPECT_FALSE(installs({11, 12}, std::nullopt));
+  ++leader_term;
+  EXPECT_TRUE(installs({13}, std::nullopt));
 }
 
 }  // namespace
