@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "broker/base/check.h"
+#include "broker/catalog/recovery_marks.h"
 
 namespace warren::queue_group {
 
@@ -73,15 +74,17 @@ raft_group::EntryReader QueueReplica::reader() {
       if (asker.expired()) return;
       for (const EntryIndex index : unreadable)
         as_leader([&] { leader_->on_unreadable(index); });
-      // Contents may be missing after a forced recovery (see Deliveries::lost()), or if a page of a
-      // local group is damaged, since no other replica could repair it.
-      const bool may_lack =
-          is_local(id_) ? damaged : !damaged && !setting_.catalog->layout().former_ids.empty();
       for (const auto& [index, contents] : decoded) {
         as_leader([&] {
           // The entry may have been settled and deleted during the read.
-          CHECK(contents || may_lack || !names(index), "group {}: entry {} is lost", id_, index);
-          leader_->on_contents(index, contents);
+          if (contents || !names(index)) return leader_->on_contents(index, contents);
+          // Messages are given up (see Deliveries::lost()) only if no replica can provide them: in
+          // a damaged page of a local group, or before a forced recovery. Others wait.
+          if (is_local(id_))
+            CHECK(damaged, "group {}: entry {} is in no page", id_, index);
+          else if (damaged || index > catalog::may_lack_through(*setting_.catalog, id_))
+            return leader_->on_unreadable(index);
+          leader_->on_contents(index, nullptr);
         });
       }
     };

@@ -32,8 +32,11 @@ void DiskGroupStore::read_entries(raft::GroupId group, std::vector<raft::Index> 
                     std::vector<storage::ReadEntry> reads) -> std::function<void()> {
     std::vector<storage::Damage> damaged;
     std::erase_if(reads, [&](const storage::ReadEntry& read) {
-      if (!read.error.empty()) damaged.push_back({group, read.index, read.error});
-      return !read.error.empty();
+      if (read.entry && read.error.empty()) return false;
+      // Only the repair can tell whether an absent entry is still needed.
+      damaged.push_back(
+          {group, read.index, read.error.empty() ? storage::missing_entry : read.error});
+      return true;
     });
     if (damaged.empty()) return reader(std::move(reads));
     return [this, reader, damaged, deliver = reader(std::move(reads))] {

@@ -44,8 +44,8 @@ class DiskGroupStore final : public GroupStore {
   void compact(raft::GroupId group, raft::Index first) override { log_.compact(group, first); }
   raft::Index first(raft::GroupId group) const override { return log_.first(group); }
   void delete_entries(raft::GroupId group, const std::vector<EntryRange>& ranges) override;
-  // Damaged entries are reported (storage/integrity/damage_reports.h) and left out: `reader` is
-  // called again for each of them, by release_reads().
+  // Damaged and absent entries are reported (storage/integrity/damage_reports.h) and left out:
+  // `reader` is called again for each of them, by release_reads().
   void read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
                     EntryReader reader) override;
   BootTime read_age() const override { return database_.read_watch().age(); }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "broker/cluster/lane/needed_entries.h"
 #include "broker/cluster/membership/registration.h"
 #include "tests/simulation/cluster.h"
 
@@ -105,6 +106,15 @@ std::vector<cluster::Lanes::Place> Process::places(NodeId node) {
     store.written = [this, lane, &reactor](std::uint64_t number) {
       reactor.post(
           [this, lane, number] { lanes().at(lane).wake().groups().driver().on_written(number); });
+    };
+    // A real node would repair the entry, but no simulated fault may remove one.
+    store.on_absent = [this, lane, node](raft::GroupId group, raft::Index index) {
+      const GroupId id(group.value);
+      const queue_group::QueueReplica* replica = lanes().at(lane).queues().find(id);
+      if (replica != nullptr && replica->leads() && replica->names(EntryIndex(index.value)) &&
+          index > cluster::may_lack_through(lanes().at(lane), id))
+        cluster_.world.violation(
+            fmt::format("node {} group {}: entry {} is lost", node, id, index.value));
     };
     all.push_back({&reactor, &store});
   }

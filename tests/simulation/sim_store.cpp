@@ -113,6 +113,7 @@ void SimStore::read_entries(raft::GroupId group, std::vector<raft::Index> indexe
     const auto& entries = visible_[group].entries;
     for (raft::Index index : indexes) {
       auto at = entries.find(index);
+      if (at == entries.end()) on_absent(group, index);
       read.push_back({index, at == entries.end() ? std::nullopt : std::optional(at->second)});
     }
     reader(std::move(read))();

@@ -40,6 +40,7 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
   std::function<void()> on_vote;             // one for another member is on its way
   std::function<void()> on_before_snapshot;  // all before it is durable, it is not
   std::function<void(raft::GroupId, raft::MemberId)> on_remove;
+  std::function<void(raft::GroupId, raft::Index)> on_absent;  // a read did not find the entry
 
   // Holds all reads, also after a restart. `age` returns for how long they have been hanging.
   void hang_reads(std::function<BootTime()> age) { read_age_ = std::move(age); }

@@ -1,15 +1,17 @@
 """A file of the store is damaged: the node goes on, and repairs it."""
 
+import ctypes
 import datetime
 import json
 import random
+import struct
 import subprocess
 import time
 import urllib.request
 
 import pytest
 import timing
-from fleet import wait_until
+from fleet import SECRET, wait_until
 from warren_cluster import BUILD
 
 COUNT, SIZE = 300, 16000
@@ -79,6 +81,45 @@ def empty_table_of_snapshots(node):
     return table
 
 
+def delete_entry(node, index):
+    """Leaves a gap in group 1 of a stopped node, as a snapshot from 0.5.0 could."""
+    library = ctypes.CDLL("librocksdb.so")
+    error = ctypes.c_char_p()
+
+    def call(name, *arguments):
+        function = getattr(library, f"rocksdb_{name}")
+        function.restype = ctypes.c_void_p
+        result = ctypes.c_void_p(function(*arguments))
+        assert error.value is None
+        return result
+
+    options = call("options_create")
+    call("options_set_disable_auto_compactions", options, 1)
+    names = (ctypes.c_char_p * 4)(b"default", b"log", b"state", b"identity")
+    families = (ctypes.c_void_p * 4)()
+    store = call("open_column_families", options, bytes(node.data / "store"), 4, names,
+                 (ctypes.c_void_p * 4)(*[options] * 4), families, ctypes.byref(error))
+    key = struct.pack(">IQI", 1, index, 0)
+    call("delete_cf", store, call("writeoptions_create"), ctypes.c_void_p(families[1]), key,
+         ctypes.c_size_t(len(key)), ctypes.byref(error))
+    for family in families:
+        call("column_family_handle_destroy", ctypes.c_void_p(family))
+    call("close", store)
+
+
+def publish_small(node):
+    """Each message is one entry, which stays in the tables and leaves the contiguous log."""
+    small = [body("small", number)[:200] for number in range(COUNT)]
+    with node.connect() as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        channel.queue_declare("small", durable=True)
+        for message in small:
+            channel.basic_publish("", "small", message)
+    publish(node, "q")
+    return small
+
+
 def counters(port):
     with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=30) as page:
         lines = page.read().decode().splitlines()
@@ -125,14 +166,7 @@ def test_the_scrub_replaces_a_lost_file_while_the_others_have_it(nodes):
 
 def test_entries_behind_a_damaged_table_are_repaired_and_reach_a_new_replica(fleet):
     one, two, three = fleet.start(3, *SETTINGS, "warren.queue_groups = 1")
-    small = [body("small", number)[:200] for number in range(COUNT)]  # these stay in the tables
-    with one.connect() as connection:
-        channel = connection.channel()
-        channel.confirm_delivery()
-        channel.queue_declare("small", durable=True)
-        for message in small:
-            channel.basic_publish("", "small", message)
-    publish(one, "q")  # the log is compacted
+    small = publish_small(one)
     write_files(one)
     table = next(file for file in (one.kill().data / "store").glob("*.sst")
                  if small[100] in file.read_bytes())
@@ -147,6 +181,42 @@ def test_entries_behind_a_damaged_table_are_repaired_and_reach_a_new_replica(fle
     with two.connect() as connection:
         channel = connection.channel()
         assert [channel.basic_get("small")[2] for _ in small] == small
+
+
+@pytest.mark.parametrize("recovered", [False, True], ids=["ordinary", "after a forced recovery"])
+def test_a_leader_fetches_an_entry_that_it_lacks(fleet, recovered):
+    one, *others = fleet.start(3, *SETTINGS, SECRET, "warren.queue_groups = 1")
+    if recovered:
+        for node in others:
+            node.wipe()
+        one.says("have no majority")
+        one.ctl("force_recovery", "fleet")
+        for node in others:
+            node.start()
+        one.at_rest(3)
+    small = publish_small(one)
+    write_files(one)
+    delete_entry(one.kill(), COUNT // 2)
+    lead(one.start().ready(), "small")
+    with one.connect() as connection:
+        channel = connection.channel()
+        assert [channel.basic_get("small")[2] for _ in small] == small
+    one.says("damaged entries: 1 repaired")
+
+
+def test_an_entry_that_is_missing_since_before_a_forced_recovery_blocks_nothing(fleet):
+    one, *others = fleet.start(3, *SETTINGS, SECRET, "warren.queue_groups = 1")
+    small = publish_small(one)
+    write_files(one)
+    for node in others:
+        node.wipe()
+    delete_entry(one.kill(), COUNT // 2)
+    one.start().says("have no majority")
+    one.ctl("force_recovery", "fleet")
+    with one.connect() as connection:
+        deliveries = connection.channel().consume("small", inactivity_timeout=timing.HANG_S)
+        received = [next(deliveries)[2] for _ in small[1:]]
+    assert received == [message for message in small if message in received]
 
 
 def test_a_single_node_names_what_is_affected_and_serves_the_rest(fleet):
