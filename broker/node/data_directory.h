@@ -44,7 +44,7 @@ class DataDirectory {
   // Whether `cluster.tls = only` has taken effect.
   bool needs_tls() const;
   Result<void> set_needs_tls(bool needs) const;
-  // Whether the cluster port has been kept on loopback since the node's first start.
+  // Whether the node last started alone, with a secret of its own.
   bool is_loopback_only() const;
   Result<void> set_loopback_only(bool only) const;
   // Whether an operator enabled the plugin while the node ran.

@@ -40,7 +40,7 @@ class Health final : public inspect::HealthView {
   void set_resource_limits(std::uint64_t memory_bytes, std::uint64_t disk_free_bytes);
   // The texts of the resource alarms of all nodes.
   void set_cluster_alarms(std::vector<std::string> texts);
-  // It blocks no client and fails no health check, because a cluster works without a secret.
+  // It blocks no client and fails no health check, because the node can still serve.
   void set_secret_alarm(std::string text);
   // The names that ScaleDownWatch has found.
   void set_members_without_pod(std::vector<std::string> names);
