@@ -25,9 +25,9 @@ foreach(path IN LISTS member_tests)
     list(APPEND with_a_release ${path})
   endif()
 endforeach()
-# Only these check what a cluster refuses below feature level 4. The first release has no cluster
+# Only these check what a cluster refuses below feature level 5. The first release has no cluster
 # secret, so it cannot share a cluster with this one.
-foreach(level 2 3)
+foreach(level 2 3 4)
   set(release SHARDS old-releases ENV WARREN_TEST_RELEASED_LEVEL=${level})
   warren_test(mixed_versions_level_${level} SCRIPT cluster/mixed_versions.py ${release})
   warren_test(members_level_${level} PYTEST ${with_a_release} ${release})
@@ -36,6 +36,8 @@ foreach(suite diagnosis history transitions)
   warren_test(${suite}_level_3 PYTEST cluster/${suite} -k "released or upgrade"
     SHARDS old-releases ENV WARREN_TEST_RELEASED_LEVEL=3)
 endforeach()
+warren_test(invalid_names_level_4 PYTEST cluster/diagnosis/invalid_names_test.py
+  SHARDS old-releases ENV WARREN_TEST_RELEASED_LEVEL=4)
 
 warren_long_forms(migration interop/moving_in/move_long.py interop/moving_in/move_streams_long.py)
 warren_test(transitions_long PYTEST cluster/transitions --seeds 2..5 RELEASED SHARDS migration)

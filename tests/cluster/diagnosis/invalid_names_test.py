@@ -73,6 +73,8 @@ def test_only_the_first_hundred_objects_are_named():
 
 @pytest.fixture
 def old_server():
+    if released.LEVEL >= 5:
+        pytest.skip("not applicable: the release refuses invalid names")
     try:
         return released.server()
     except released.HistoryIsMissing as missing:

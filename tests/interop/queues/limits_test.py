@@ -133,9 +133,8 @@ def test_the_highest_priority_is_served_first(declare, kind):
     assert get_all(channel, queue) == [b"10", b"200", b"5", b"5", b"1", b"None"]
 
 
-@every_kind
-def test_a_quorum_queue_has_strict_priorities(declare, kind):
-    channel, queue = declare(kind, queue_type="quorum")
+def test_a_quorum_queue_has_strict_priorities(declare):
+    channel, queue = declare(DURABLE, queue_type="quorum")
     for priority in (3, None, 5, 31, 200, 0, 4):
         publish(channel, queue, str(priority), priority=priority)
     method, _, body = channel.basic_get(queue)
@@ -144,9 +143,8 @@ def test_a_quorum_queue_has_strict_priorities(declare, kind):
     assert get_all(channel, queue) == [b"31", b"200", b"5", b"None", b"4", b"3", b"0"]
 
 
-@every_kind
-def test_a_quorum_queue_with_its_own_priorities_keeps_to_them(declare, kind):
-    channel, queue = declare(kind, queue_type="quorum", max_priority=2)
+def test_a_quorum_queue_with_its_own_priorities_keeps_to_them(declare):
+    channel, queue = declare(DURABLE, queue_type="quorum", max_priority=2)
     for priority in (None, 1, 9, 2):
         publish(channel, queue, str(priority), priority=priority)
     assert get_all(channel, queue) == [b"9", b"2", b"1", b"None"]

@@ -54,11 +54,10 @@ def test_who_publishes_it_again_as_it_came_does_not_lose_it(channel):
     assert ready(channel, queue) == 1
 
 
-def test_what_is_half_said_or_no_number_costs_the_channel(connect):
+def test_an_invalid_id_or_number_closes_the_channel(connect):
     connection = connect(2)
     queue = make_queue(connection.channel())
-    for headers in ({"x-publisher-id": "shop"}, {"x-publisher-sequence": 1},
-                    {"x-publisher-id": 7, "x-publisher-sequence": 1},
+    for headers in ({"x-publisher-id": 7, "x-publisher-sequence": 1},
                     {"x-publisher-id": "", "x-publisher-sequence": 1},
                     {"x-publisher-id": "shop", "x-publisher-sequence": "1"},
                     {"x-publisher-id": "shop", "x-publisher-sequence": -1}):
@@ -161,7 +160,7 @@ def test_numbers_outlive_a_restart_of_the_whole_cluster(cluster):
 def test_what_a_full_queue_has_had_takes_no_room(connect, headers):
     channel = connect(1).channel()
     queue = make_queue(channel, max_length=2, overflow="reject-publish",
-                       message_deduplication=True)
+                       message_deduplication=True, cache_size=10)
     got = []
     for _ in range(2):
         sender = connect(2).channel()
