@@ -51,6 +51,8 @@ def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
                ROOT / "broker/node/alarms/node_notices.cpp"]
     kinds = {kind for source in sources
              for kind in re.findall(r'"([a-z]+(?:_[a-z]+)+)"', source.read_text())}
+    handler = (ROOT / "broker/protocols/http/cluster/problems.cpp").read_text()
+    kinds.update(re.findall(r'\.kind = "([a-z_]+)"', handler))
     page = (ROOT / "docs/monitor/troubleshooting.md").read_text()
     assert kinds
     assert set(re.findall(r"^### ([a-z_]+)$", page, re.M)) == kinds
