@@ -268,7 +268,7 @@ void Lane::send_snapshot(raft::GroupId group, raft::Term term, raft::MemberId to
   const bool is_repair =
       std::ranges::any_of(groups_.driver().progress(group),
                           [&](const auto& one) { return one.member == to && !one.in_snapshot; });
-  const auto list = [this, id = GroupId(group.value)](peers::EntryList which, auto answer) {
+  const auto list = [this, id = GroupId(group.value)](peers::EntryList which, const auto& answer) {
     reactor_.post([=, this] { answer(list_entries(*this, id, which)); });
   };
   around_.wire.send_snapshot({GroupId(group.value), term, to, partial, sent,

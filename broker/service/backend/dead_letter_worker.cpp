@@ -75,7 +75,7 @@ void DeadLetterWorker::start(Waiting letter) {
   if (job.parts.empty()) return publish(letter, std::move(to), nullptr);
   const std::uint32_t number = last_upload_ + 1;
   last_upload_ += static_cast<std::uint32_t>(to.targets.size());
-  uploads_.try_emplace(number, std::move(letter), std::move(to), number);
+  uploads_.try_emplace(number, Upload{std::move(letter), std::move(to), number});
   fetch_part(number);
 }
 
