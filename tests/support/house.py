@@ -85,8 +85,9 @@ class MoveCommand:
     """A running `warrenctl move_from`."""
 
     def __init__(self, node: str, *arguments: str) -> None:
+        # The command ignores SIGHUP if it inherits that from tests that run under nohup.
         self.process = subprocess.Popen(
-            [str(CTL), "--node", node, "move_from", *arguments],
+            ["env", "--default-signal=HUP", str(CTL), "--node", node, "move_from", *arguments],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.output = ""
         self.reader = threading.Thread(target=self.listen)
