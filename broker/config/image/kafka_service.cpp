@@ -273,7 +273,7 @@ std::string kafka_volume_problem(const Settings& settings, const Environment& en
       image_data_dir);
 }
 
-// What shows that the container is meant to serve Kafka's clients, as the start of a message.
+// Returns the evidence that the container should serve Kafka clients, to start an error message.
 std::string find_kafka_sign(const Environment& environment, const Volumes& volumes) {
   for (const char* suffix : kafka_broker_variables)
     if (const KafkaVariable variable = kafka_variable(environment, suffix); !variable.name.empty())
