@@ -88,6 +88,17 @@ class SpaceReclaimerTest : public testing::Test {
     return bytes;
   }
   std::size_t file_bytes() const { return bytes_in(".blob") + bytes_in(".sst"); }
+  // RocksDB's threads delete obsolete files after they have reported a flush or compaction as done.
+  testing::AssertionResult shrinks_below(std::size_t limit, bool with_wal = false) const {
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    for (;;) {
+      const std::size_t bytes = file_bytes() + (with_wal ? bytes_in(".log") : 0);
+      if (bytes < limit) return testing::AssertionSuccess();
+      if (std::chrono::steady_clock::now() > deadline)
+        return testing::AssertionFailure() << "the files still have " << bytes << " bytes";
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    }
+  }
   std::string stored(std::uint64_t index) {
     const ReadEntry read = store.log->read_entry(group_one, Index(index));
     return read.entry ? std::string(read.entry->bytes()) : "none";
@@ -106,7 +117,7 @@ TEST_F(SpaceReclaimerTest, GivesBackWhatIsDeletedThoughNobodyWrites) {
   EXPECT_GT(file_bytes(), 200 * entry_bytes) << "all of it is named";
   erase({{Index(1), Index(200)}});
   keeps->look();
-  EXPECT_LT(file_bytes(), 100'000u);
+  EXPECT_TRUE(shrinks_below(100'000));
 }
 
 TEST_F(SpaceReclaimerTest, SurveysOnlyTheGroupsThatChanged) {
@@ -146,7 +157,7 @@ TEST_F(SpaceReclaimerTest, GivesBackWhatAStalledReaderKeptOnceThatIsGone) {
   EXPECT_GT(file_bytes(), 100 * entry_bytes);
   reader.reset();
   keeps->look();
-  EXPECT_LT(file_bytes(), 100'000u);
+  EXPECT_TRUE(shrinks_below(100'000));
 }
 
 TEST_F(SpaceReclaimerTest, AReaderThatStallsBetweenEntriesKeepsNothing) {
@@ -156,7 +167,7 @@ TEST_F(SpaceReclaimerTest, AReaderThatStallsBetweenEntriesKeepsNothing) {
   ASSERT_EQ(reader->next_entries(Index(), 1).size(), 1u);
   erase({{Index(1), Index(100)}});
   keeper()->look();
-  EXPECT_LT(file_bytes(), 100'000u);
+  EXPECT_TRUE(shrinks_below(100'000));
 }
 
 TEST_F(SpaceReclaimerTest, GivesBackTheWriteAheadLogOfWhatDiedInMemory) {
@@ -166,10 +177,7 @@ TEST_F(SpaceReclaimerTest, GivesBackTheWriteAheadLogOfWhatDiedInMemory) {
   ASSERT_EQ(file_bytes(), 0u);
   ASSERT_GT(bytes_in(".log"), 200 * entry_bytes);
   keeper()->look();
-  // RocksDB deletes the old log only after it has reported the flush as done.
-  for (int tries = 0; tries < 1000 && bytes_in(".log") >= 100'000; ++tries)
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  EXPECT_LT(bytes_in(".log") + file_bytes(), 100'000u);
+  EXPECT_TRUE(shrinks_below(100'000, /*with_wal=*/true));
 }
 
 TEST_F(SpaceReclaimerTest, GivesBackASnapshotThatBrokeOff) {
@@ -183,7 +191,7 @@ TEST_F(SpaceReclaimerTest, GivesBackASnapshotThatBrokeOff) {
   }
   store.committer->flush();
   keeper()->look();
-  EXPECT_LT(file_bytes(), 100'000u);
+  EXPECT_TRUE(shrinks_below(100'000));
 }
 
 TEST_F(SpaceReclaimerTest, CopiesTheFewThatAreLeft) {
@@ -195,11 +203,7 @@ TEST_F(SpaceReclaimerTest, CopiesTheFewThatAreLeft) {
   for (std::uint64_t i = 1; i <= 500; i += 20)
     erase({{Index(i), Index(i + 18)}});
   keeps->look();
-  // A background thread of RocksDB may still be deleting the old files.
-  constexpr std::size_t limit = 30 * entry_bytes + 100'000;
-  for (int waits = 0; waits < 1000 && file_bytes() >= limit; ++waits)
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  EXPECT_LT(file_bytes(), limit);
+  EXPECT_TRUE(shrinks_below(30 * entry_bytes + 100'000));
   for (std::uint64_t i = 20; i <= 500; i += 20)
     EXPECT_EQ(stored(i), body(i));
   EXPECT_EQ(stored(19), "none");
@@ -213,7 +217,7 @@ TEST_F(SpaceReclaimerTest, TrimsWhatLiesBelowTheLogAlone) {
   keeps->look();
   EXPECT_EQ(stored(70), body(70).substr(0, entry_bytes / 10));
   EXPECT_EQ(stored(101), body(101)) << "a follower may ask for it";
-  EXPECT_LT(file_bytes(), 62 * entry_bytes);
+  EXPECT_TRUE(shrinks_below(62 * entry_bytes));
 }
 
 // Has 64 entries, of which those below `first_whole` have lost half of their bytes.
@@ -317,7 +321,7 @@ TEST_F(SpaceReclaimerTest, EndsACopyOfWhatIsSettledMeanwhile) {
   std::size_t known = 0;
   for (const auto& file : log.blob_files)
     known += file.blob_file_size;
-  EXPECT_LT(file_bytes(), known + 100'000) << "what the first copy had written is there";
+  EXPECT_TRUE(shrinks_below(known + 100'000)) << "what the first copy had written is there";
   EXPECT_EQ(stored(100), body(100));
 }
 
