@@ -32,6 +32,8 @@ foreach(level 2 3 4)
   warren_test(mixed_versions_level_${level} SCRIPT cluster/mixed_versions.py ${release})
   warren_test(members_level_${level} PYTEST ${with_a_release} ${release})
 endforeach()
+warren_test(full_stop_level_1 PYTEST cluster/members/secret_test.py -k full_stop
+  SHARDS old-releases ENV WARREN_TEST_RELEASED_LEVEL=1)
 foreach(suite diagnosis history transitions)
   warren_test(${suite}_level_3 PYTEST cluster/${suite} -k "released or upgrade"
     SHARDS old-releases ENV WARREN_TEST_RELEASED_LEVEL=3)

@@ -120,6 +120,19 @@ def test_a_released_cluster_gets_its_secret_before_the_upgrade(fleet):
             wait_until(lambda node=node: not alarms(node), what="the secret to be enforced")
 
 
+def test_a_cluster_without_a_secret_is_upgraded_after_a_full_stop(fleet):
+    """The only way for the first release, which has no cluster secret."""
+    without_secret(*fleet.nodes)
+    nodes = fleet.start(3, server=released_server())
+    nodes[0].fill()
+    for node in nodes:
+        node.kill().secret = SECRET
+    assert all(node.has_all() for node in fleet.start(3))
+    nodes[0].ctl("enable_feature_flag", "all")
+    nodes[0].at_rest(3)
+    assert nodes[1].kill().start().ready().has_all()
+
+
 @pytest.mark.parametrize("setting, words", [
     ("cluster.secret = short", "fewer than 16"),
     ("cluster.secret_file = /dev/null", "fewer than 16"),
@@ -141,13 +154,11 @@ def test_nodes_that_a_released_cluster_has_lost_are_forgotten_after_the_upgrade(
     one.fill()
     four.kill()
     refusal = one.kill().start(SECRET).ready().ctl("force_recovery", "fleet", code=65)
-    assert ("upgrade it" if released.LEVEL == 1 else "every group has a quorum") in refusal
+    assert "every group has a quorum" in refusal
     for node in (two, three):
         node.kill().start(SECRET)
     two.ready(), three.ready()
     assert four.name in one.ready().ctl("enable_feature_flag", "all", code=65)
-    if released.LEVEL == 1:  # replicas move from level 2 on
-        assert "enable_feature_flag" in one.ctl("leave", three.name, code=65)
     wait_until(lambda: one.rows("list_members")[3]["state"] == "away", what="node 4 to be away")
     one.ctl("forget_cluster_node", four.name)
     one.ctl("enable_feature_flag", "all")
