@@ -9,8 +9,7 @@ namespace warren::config {
 struct ClusterSecurity {
   std::string tls = "off";  // off, both or only
   std::string cacertfile, certfile, keyfile;
-  std::string password;         // of keyfile
-  bool listener_given = false;  // the operator chose where the cluster port listens
+  std::string password;  // of keyfile
 };
 
 }  // namespace warren::config

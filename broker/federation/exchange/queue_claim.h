@@ -12,7 +12,7 @@ namespace warren::federation {
 
 enum class ClaimHolder : std::uint8_t { nobody, this_cluster, another_cluster };
 
-// What the link's record says about the queue.
+// The link's right to its upstream queue, according to the link's record.
 enum class QueueTitle : std::uint8_t {
   none,
   inherited,  // a restore or a migration has passed it on

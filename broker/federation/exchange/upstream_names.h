@@ -41,7 +41,7 @@ class UpstreamNames {
   // Clusters of one name are known as NAME, NAME~2, NAME~3 and so on.
   shovel::Outcome<UpstreamNames> next() const;
   std::optional<UpstreamNames> previous() const;
-  // What the upstream compares in order to detect cycles. With one hop it has none to detect.
+  // The upstream compares this label in order to detect cycles. One hop cannot form a cycle.
   const std::string& downstream_label(std::uint32_t max_hops) const {
     return max_hops > 1 ? downstream_.id_or_name() : downstream_.cluster;
   }
