@@ -12,7 +12,7 @@ namespace warren::config {
 // Empty fields are not set.
 struct DataWishes {
   std::string configured;   // data_dir
-  std::string mnesia_path;  // Warren's folder in RABBITMQ_MNESIA_DIR or RABBITMQ_MNESIA_BASE
+  std::string mnesia_path;  // see RabbitmqVariables::data_folder()
 };
 
 // Returns the directory, and fills in what `facts` says about it.

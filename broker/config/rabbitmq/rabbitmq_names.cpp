@@ -81,7 +81,8 @@ constexpr Rule variables[] = {
         "USERNAME PASSWORD VHOST",
         "only the container image reads it: use RABBITMQ_DEFAULT_USER, RABBITMQ_DEFAULT_PASS and "
         "RABBITMQ_DEFAULT_VHOST to create the first user"),
-    ignored("QUORUM_DIR STREAM_DIR DATA_DIR", "all data is stored in data_dir"),
+    ignored("QUORUM_DIR STREAM_DIR DATA_DIR",
+            "all data is stored in data_dir, which the container image may put on this volume"),
     ignored("FEATURE_FLAGS FEATURE_FLAGS_FILE",
             "a cluster enables new features automatically after all its nodes are upgraded"),
     ignored("LOG SASL_LOGS UPGRADE_LOG", "use log.console.level and log.file to configure logging"),

@@ -90,7 +90,11 @@ void RabbitmqVariables::rename(const std::string& name, const std::string& other
 std::string RabbitmqVariables::data_folder() const {
   if (const Entry* directory = find("MNESIA_DIR")) return directory->value + "/warren";
   const Entry* base = find("MNESIA_BASE");
-  if (base == nullptr) return {};
+  if (base == nullptr) {
+    for (const char* name : {"DATA_DIR", "QUORUM_DIR", "STREAM_DIR"})
+      if (const Entry* directory = find(name)) return directory->value + "/warren";
+    return {};
+  }
   // Several nodes share this directory.
   const Entry* node = find("NODENAME");
   return base->value + "/warren-" +

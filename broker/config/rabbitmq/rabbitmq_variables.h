@@ -27,7 +27,7 @@ class RabbitmqVariables {
   std::optional<Entry> take(const std::string& name);
   // Treats the variable `name` as `other`, unless that is set too.
   void rename(const std::string& name, const std::string& other);
-  // Warren's folder in MNESIA_DIR or MNESIA_BASE. Empty if neither is set.
+  // Warren's folder in the first directory that a variable names for RabbitMQ's data, or empty.
   std::string data_folder() const;
   // The host part for a node that is named after its host.
   std::string host() const;

@@ -23,6 +23,7 @@ EVERYTHING = {"configure": ".*", "write": ".*", "read": ".*"}
     ("/bitnami/rabbitmq/mnesia", {}),
     ("/data", {"RABBITMQ_MNESIA_BASE": "/data"}),
     ("/srv/mq", {"RABBITMQ_MNESIA_DIR": "/srv/mq/one/node"}),
+    ("/quorum", {"RABBITMQ_QUORUM_DIR": "/quorum"}),
     ("/var/lib/rabbitmq", {"RABBITMQ_MNESIA_DIR": "/var/lib/rabbitmq/mnesia/fixed"}),
 ])
 def test_messages_stay_in_the_mounted_volume(workshop, kind, path, more):

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "broker/config/rabbitmq/rabbitmq_variables.h"
 #include "tests/unit/broker/config/image/container_files.h"
 
 namespace warren::config {
@@ -18,6 +19,14 @@ class DataPlace : public ContainerFiles {
 
   ImageFacts facts;
 };
+
+TEST_F(DataPlace, AnyVariableForRabbitmqsDataNamesTheVolume) {
+  mount("/data");
+  for (const char* name : {"RABBITMQ_DATA_DIR", "RABBITMQ_QUORUM_DIR", "RABBITMQ_STREAM_DIR"}) {
+    const RabbitmqVariables variables(Environment{{name, "/data"}});
+    EXPECT_EQ(chosen({.mnesia_path = variables.data_folder()}), "/data/warren") << name;
+  }
+}
 
 TEST_F(DataPlace, EachRuleOverridesThoseBefore) {
   EXPECT_EQ(chosen(), "/var/lib/warren");
