@@ -524,6 +524,7 @@ void Node::stop() {
   if (writer_) writer_->stop();
   if (management_) management_->stop();
   if (reactors_) reactors_->stop();
+  if (backend_) backend_->backend().end_keys();
   if (login_chains_) login_chains_->stop();
   if (tls_contexts_.trust_store) tls_contexts_.trust_store->stop();
   disk_stall_watch_.reset();

@@ -31,7 +31,8 @@ Error not_committed(ChannelNumber channel, const Error& cause) {
 Channel::Channel(Client& client, ChannelNumber number, const Sinks& sinks)
     : client_(client),
       stats_(client.context(), client.login().vhost(), client.login().protocol()),
-      sequencer_(client, number, client.context().groups().open(this), sinks.channel, stats_),
+      key_(client.context().groups(), this),
+      sequencer_(client, number, key_.value(), sinks.channel, stats_),
       sender_(client, sequencer_, sinks.publishes),
       ack_tracker_(client, sequencer_, consumers_),
       transactor_(client, sequencer_, sender_, ack_tracker_),
@@ -107,10 +108,8 @@ void Channel::close(bool output_arrives, std::function<void()> done) {
   tell_channel(client_, sequencer_.number(), Lifecycle::closed, consumer_count);
   // Other commands either get an answer of their own, or are undone when the session ends.
   const bool needs_commit = ack_tracker_.has_settled() || sender_.has_unconfirmed();
-  const ReactorContext& context = client_.context();
-  context.groups().close(
-      sequencer_.key(),
-      [&definitions = context.definitions(), needs_commit, number = sequencer_.number(),
+  key_.close(
+      [&definitions = client_.context().definitions(), needs_commit, number = sequencer_.number(),
        queues = std::move(abandoned), charged = sender_.storage_gate().close(),
        closed = client_.closes().begin(std::move(done))](const Result<void>& committed) mutable {
         std::erase_if(queues,

@@ -7,6 +7,7 @@
 #include <functional>
 #include <span>
 #include <vector>
+#include "broker/service/backend/group_key.h"
 #include "broker/service/call_sequencer.h"
 #include "broker/service/client.h"
 #include "broker/service/consume/subscriber.h"
@@ -95,6 +96,7 @@ class Channel final : private GroupSink {
   // Each component depends only on those declared above it.
   Client& client_;
   ChannelStats stats_;
+  GroupKey key_;
   CallSequencer sequencer_;
   Consumers consumers_;
   ReplyInbox replies_;

@@ -93,6 +93,10 @@ BANNED = (
 ERASES_MESSAGES = re.compile(r"\brecord_?(\.|->)messages\.(erase|retain|replace_in_log)\(|"
                              r"\brecord_?(\.|->)(delayed|prepared)(\.|->)clear\(")
 MAY_ERASE_MESSAGES = "broker/queue/ledger/removals.cpp"
+OPENS_KEY = re.compile(r"groups(_|\(\))?(\.|->)open\(")
+MAY_OPEN_KEYS = ("broker/service/backend/group_key.h",
+                 "broker/service/backend/moves/moving_groups.h",
+                 "broker/service/consume/pull/pulling_groups.cpp")
 
 # The only places that catch libraries' exceptions.
 MAY_CATCH = {"broker/runtime/spawn.cpp", "broker/main.cpp", "broker/ctl/main.cpp",
@@ -260,6 +264,8 @@ def check_banned(tree):
         for number, line in enumerate(blanked(tree.text(path)).splitlines(), 1):
             if path != MAY_ERASE_MESSAGES and ERASES_MESSAGES.search(line):
                 yield path, number, f"remove messages with a reason, through {MAY_ERASE_MESSAGES}"
+            if path not in MAY_OPEN_KEYS and OPENS_KEY.search(line):
+                yield path, number, "let a service::GroupKey own a key of Groups"
     for path in tree.code(*CODE_FOLDERS):
         if path in MAY_CATCH:
             continue

@@ -87,12 +87,12 @@ void SystemPublisher::route(const SystemMessage& message, Batches& batches) {
   queue::Publish command;
   command.content = make_content(published, message.properties);
   command.persistent = properties->delivery_mode == 2;
-  if (last_origin_.tag == 0) last_origin_.channel = context_.groups().open(this);
+  if (!key_) key_ = GroupKey(context_.groups(), this);
   for (const Target& target : to.groups) {
-    undecided_[++last_origin_.tag] = message.bytes();
+    undecided_[++last_tag_] = message.bytes();
     undecided_bytes_ += message.bytes();
     if (!context_.alarm().empty()) bytes_in_alarm_ += message.bytes();
-    command.origin = last_origin_;
+    command.origin = {key_.value(), last_tag_};
     command.queues = target.queues;
     batches[target.group].emplace_back(command);
   }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "broker/runtime/timer.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/reactor_context.h"
 
 namespace warren::service {
@@ -59,7 +60,8 @@ class SystemPublisher final : private GroupSink {
   bool is_flushing_ = false;          // guarded by mutex_; flush() will run without a further post
   std::atomic<std::size_t> buffered_bytes_{0}, undecided_bytes_{0};
   std::map<std::uint64_t, std::size_t> undecided_;  // bytes, by tag
-  queue::Origin last_origin_;
+  GroupKey key_;                                    // opened on first use
+  std::uint64_t last_tag_ = 0;
   std::size_t bytes_in_alarm_ = 0;
   runtime::Timer retry_;
 };

@@ -128,7 +128,14 @@ Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> pl
   });
 }
 
-Backend::~Backend() = default;
+Backend::~Backend() {
+  end_keys();
+}
+
+void Backend::end_keys() {
+  for (const auto& sink : event_sinks_)
+    sink->end_keys();
+}
 
 cluster::Lanes::Events Backend::events() {
   return {[this](auto catalog) {

@@ -64,6 +64,8 @@ class Backend {
   void pause_consumers(std::function<void()> done);
   void resume_consumers();
   void stop(const std::function<void()>& done);
+  // See Groups::end_keys(). REQUIRES: the reactors have stopped.
+  void end_keys();
 
  private:
   cluster::Lanes::Events events();

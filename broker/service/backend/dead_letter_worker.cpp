@@ -40,10 +40,7 @@ bool is_stored_by(const AddressedLetter::Target& target, const queue::Outcome& o
 }  // namespace
 
 DeadLetterWorker::DeadLetterWorker(Groups& groups, Definitions& definitions, Answer answer)
-    : groups_(groups),
-      definitions_(definitions),
-      answer_(std::move(answer)),
-      channel_(groups.open(this)) {}
+    : groups_(groups), definitions_(definitions), answer_(std::move(answer)), key_(groups, this) {}
 
 void DeadLetterWorker::take(GroupId source, std::vector<queue_group::DeadLetterJob> letters) {
   for (queue_group::DeadLetterJob& job : letters)
@@ -103,7 +100,7 @@ void DeadLetterWorker::publish(const Waiting& letter, AddressedLetter to, const 
   queue::Publish command = std::move(to.publish);
   const bool may_name_refusers = definitions_.catalog()->allows(catalog::level_6);
   for (std::size_t i = 0; i < to.targets.size(); ++i) {
-    command.origin = {channel_, first + i};
+    command.origin = {key_.value(), first + i};
     command.queues = to.targets[i].queues;
     command.names_refusers = may_name_refusers && command.queues.size() > 1;
     if (upload != nullptr) {
@@ -182,7 +179,7 @@ void DeadLetterWorker::on_part(std::uint32_t number, const Result<std::optional<
     const bool is_awaited = is_local(upload.to.targets[i].group);
     if (is_awaited) ++upload.awaited;
     std::vector<queue::ClientCommand> commands;
-    commands.emplace_back(queue::Part{{channel_, is_awaited ? part_tag_flag | number : 0},
+    commands.emplace_back(queue::Part{{key_.value(), is_awaited ? part_tag_flag | number : 0},
                                       upload_id(upload, i),
                                       {part.owner(), {}, {}, {}, part.view(), /*dead_letter=*/true},
                                       upload.to.targets[i].queues});
@@ -220,7 +217,7 @@ void DeadLetterWorker::give_up(std::uint32_t number) {
   const Upload lost = std::move(uploads_.extract(number).mapped());
   for (std::size_t i = 0; i < lost.to.targets.size(); ++i) {
     std::vector<queue::ClientCommand> commands;
-    commands.emplace_back(queue::DropUpload{{channel_, 0}, upload_id(lost, i)});
+    commands.emplace_back(queue::DropUpload{{key_.value(), 0}, upload_id(lost, i)});
     groups_.submit(lost.to.targets[i].group, std::move(commands));
   }
   const queue_group::DeadLetterJob& job = lost.letter.job;

@@ -17,6 +17,7 @@
 #include "broker/queue_group/dead_letter_job.h"
 #include "broker/service/backend/dead_letter_address.h"
 #include "broker/service/backend/definitions.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/groups.h"
 
 namespace warren::service {
@@ -64,7 +65,7 @@ class DeadLetterWorker final : private GroupSink {
   void fetch_part(std::uint32_t upload);
   void on_part(std::uint32_t upload, const Result<std::optional<Bytes>>& octets);
   queue::UploadId upload_id(const Upload& upload, std::size_t target) const {
-    return queue::upload_of(channel_, upload.number + static_cast<std::uint32_t>(target));
+    return queue::upload_of(key_.value(), upload.number + static_cast<std::uint32_t>(target));
   }
   void on_part_decided(std::uint32_t upload);
   void await_room(std::uint32_t upload);
@@ -79,7 +80,7 @@ class DeadLetterWorker final : private GroupSink {
   Groups& groups_;
   Definitions& definitions_;
   const Answer answer_;
-  const std::uint64_t channel_;
+  GroupKey key_;
   std::deque<Waiting> unrouted_;  // waiting for the routing lease
   bool awaits_lease_ = false;
   std::set<std::pair<QueueId, QueueId>> told_cycles_;  // (source, target)

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <span>
 #include <utility>
 #include <vector>
@@ -48,7 +49,12 @@ class Groups {
  public:
   virtual ~Groups() = default;
 
-  // A key for Origin::channel and Consumer::channel, never used again.
+  // Expires when no sink can be called any more, and no key must be closed.
+  std::weak_ptr<const void> lifetime() const { return lifetime_; }
+  // Call it once the reactor has stopped, before anything that holds a key is destroyed.
+  void end_keys() { lifetime_.reset(); }
+
+  // A key for Origin::channel and Consumer::channel, never used again. Use a GroupKey to own it.
   virtual std::uint64_t open(GroupSink* sink) = 0;
   // Cancels its consumers, drops the uploads that no publish has named, and returns what it holds.
   // `done`: the settles that went before are committed, and the returns proposed. Error: 541,
@@ -95,6 +101,9 @@ class Groups {
   // Like ask(), for a query whose type the caller does not know.
   virtual void ask_any(GroupId group, queue_group::AnyQuery query,
                        Done<queue_group::Answer> done) = 0;
+
+ private:
+  std::shared_ptr<const void> lifetime_ = std::make_shared<char>();
 };
 
 }  // namespace warren::service

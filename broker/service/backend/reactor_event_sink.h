@@ -23,6 +23,11 @@ class ReactorEventSink final : public cluster::EventSink {
  public:
   ReactorEventSink(std::size_t index, LaneGroups::Shared& node, MemberDefinitions::Define define,
                    Milliseconds time_limit, const Settings& settings = {});
+  ~ReactorEventSink() override { end_keys(); }
+  void end_keys() {  // see Groups::end_keys()
+    groups_.end_keys();
+    client_groups_.end_keys();
+  }
 
   // Call these before the lane starts.
   void add_worker(const PartDefinition& part);

@@ -115,14 +115,15 @@ void Regrouper::read() {
 
 // A copy also costs a log entry and a page of the index.
 void Regrouper::commit() {
-  if (key_ == 0) key_ = around_.groups.open(this);
+  if (!key_) key_ = GroupKey(around_.groups, this);
   committing_bytes_ = 0;
   for (auto& ready = job_->pass->ready();
        !ready.empty() && committing_bytes_ < config_.limits.command_bytes / 2; ready.pop_front()) {
     const std::size_t bytes = ready.front().rows.size();
     committing_bytes_ += bytes == 0 ? own_entry_bytes_ / 8 : bytes + (2 * own_entry_bytes_);
     undecided_[++last_tag_] = bytes;
-    around_.groups.submit_whole(job_->group, ready.front().take_commands({key_, last_tag_}));
+    around_.groups.submit_whole(job_->group,
+                                ready.front().take_commands({key_.value(), last_tag_}));
   }
 }
 

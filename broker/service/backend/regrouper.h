@@ -15,6 +15,7 @@
 #include "broker/catalog/regrouping.h"
 #include "broker/cluster/lane/lane.h"
 #include "broker/queue_group/regrouping/regroup_pass.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/log/cleaner/log_cleaner.h"
 
 namespace warren::service {
@@ -68,7 +69,8 @@ class Regrouper final : public PartWorker, private GroupSink {
   BackupPause cleaner_pause_{catalog::cleaner_pause_parameter};
   BootTime step_began_{};
   std::optional<CallbackGuard> reading_;
-  std::uint64_t key_ = 0, last_tag_ = 0;
+  GroupKey key_;
+  std::uint64_t last_tag_ = 0;
   std::map<std::uint64_t, std::size_t> undecided_;  // the size of each command, by its tag
   std::uint64_t committing_bytes_ = 0;
   runtime::Timer timer_;

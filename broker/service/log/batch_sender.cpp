@@ -24,10 +24,7 @@ Error batches_need_upgrade() {
 }
 
 BatchSender::BatchSender(Client& client, Sink& sink)
-    : client_(client),
-      sink_(sink),
-      key_(client.context().groups().open(this)),
-      storage_gate_(client) {
+    : client_(client), sink_(sink), key_(client.context().groups(), this), storage_gate_(client) {
   ++open_publishers_of(client_);
 }
 
@@ -35,11 +32,11 @@ BatchSender::~BatchSender() {
   --open_publishers_of(client_);
   client_.flow_control().add_uploading(-uploading_bytes_);
   client_.batch().flush();
-  client_.context().groups().close(key_, [charged = storage_gate_.close()](const Result<void>&) {});
+  key_.close([charged = storage_gate_.close()](const Result<void>&) {});
 }
 
 queue::Origin BatchSender::origin(Kind kind, std::uint64_t number) const {
-  return {key_, number << 1 | std::to_underlying(kind)};
+  return {key_.value(), number << 1 | std::to_underlying(kind)};
 }
 
 queue::Publish BatchSender::publish_of(std::uint64_t number, BatchTarget target,
@@ -53,7 +50,8 @@ queue::Publish BatchSender::publish_of(std::uint64_t number, BatchTarget target,
   storage_gate_.charge_publish(
       to, content.size() + (records - 1) * catalog::stored_message_overhead_bytes);
   const std::size_t part_bytes = client_.context().settings().body_part_bytes;
-  if (content.body.size() > part_bytes) command.upload = queue::upload_of(key_, ++last_upload_);
+  if (content.body.size() > part_bytes)
+    command.upload = queue::upload_of(key_.value(), ++last_upload_);
   for (; content.body.size() > part_bytes; content.body.remove_prefix(part_bytes)) {
     const queue::Content part{.owner = content.owner, .body = content.body.substr(0, part_bytes)};
     client_.batch().part(target.group,

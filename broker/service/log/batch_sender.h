@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 
+#include "broker/service/backend/group_key.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/client.h"
 #include "broker/service/log/frame_builder.h"
@@ -71,7 +72,7 @@ class BatchSender final : private GroupSink {
 
   Client& client_;
   Sink& sink_;
-  const std::uint64_t key_;
+  GroupKey key_;
   StorageGate storage_gate_;
   std::uint32_t last_upload_ = 0;
   std::int64_t uploading_bytes_ = 0;

@@ -58,11 +58,7 @@ Result<ConsumerChannel::Value> consumer_result(queue::Outcome outcome) {
 }  // namespace
 
 ConsumerChannel::ConsumerChannel(ReactorContext& context)
-    : context_(context), key_(context.groups().open(this)), timer_(context.reactor()) {}
-
-ConsumerChannel::~ConsumerChannel() {
-  context_.groups().close(key_, [](const Result<void>&) {});
-}
+    : context_(context), key_(context.groups(), this), timer_(context.reactor()) {}
 
 void ConsumerChannel::send(const queue_group::ConsumerCommand& command, Done<Value> done,
                            Wait wait) {
@@ -82,7 +78,7 @@ void ConsumerChannel::send(const queue_group::ConsumerCommand& command, Done<Val
   if (has_deadline && !timer_.is_active())
     timer_.start_every(context_.settings().tick, [this] { expire(); });
   std::vector<queue::ClientCommand> commands;
-  commands.emplace_back(command.to_part({key_, last_tag_}));
+  commands.emplace_back(command.to_part({key_.value(), last_tag_}));
   context_.groups().submit(*group, std::move(commands));
 }
 

@@ -13,6 +13,7 @@
 
 #include "broker/queue_group/log_consumers/consumer_payloads.h"
 #include "broker/runtime/timer.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/reactor_context.h"
 
@@ -30,7 +31,6 @@ class ConsumerChannel final : private GroupSink {
   std::function<void()> on_declared_dead;
 
   explicit ConsumerChannel(ReactorContext& context);
-  ~ConsumerChannel() override;
 
   ReactorContext& context() const { return context_; }
   // Errors: those of stored_offsets.h; 406, a join is refused; 320, this node was declared dead.
@@ -51,7 +51,7 @@ class ConsumerChannel final : private GroupSink {
   void expire();
 
   ReactorContext& context_;
-  const std::uint64_t key_;
+  GroupKey key_;
   std::map<std::uint64_t, Undecided> undecided_;  // by tag
   std::uint64_t last_tag_ = 0;
   runtime::Timer timer_;

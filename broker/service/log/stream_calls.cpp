@@ -25,11 +25,6 @@ std::unexpected<Error> stream_of_producer_gone() {
 
 StreamCalls::StreamCalls(ReactorContext& context) : context_(context), timer_(context.reactor()) {}
 
-StreamCalls::~StreamCalls() {
-  if (key_ != 0 && !context_.is_stopped())
-    context_.groups().close(key_, [](const Result<void>&) {});
-}
-
 void StreamCalls::last_id(QueueId stream, std::string_view producer, Done<std::uint64_t> done) {
   submit(stream, producer_command(queue::ProducerCommand::Action::read, stream, producer),
          std::move(done));
@@ -61,8 +56,8 @@ void StreamCalls::submit(QueueId stream, queue::PartCommand command, Done<std::u
         info == nullptr ? stream_of_producer_gone() : std::unexpected(batches_need_upgrade());
     return context_.reactor().post(guard_.guard([this, number, error] { finish(number, error); }));
   }
-  if (key_ == 0) key_ = context_.groups().open(this);
-  command.origin = {key_, number};
+  if (!key_) key_ = GroupKey(context_.groups(), this);
+  command.origin = {key_.value(), number};
   std::vector<queue::ClientCommand> commands;
   commands.emplace_back(std::move(command));
   context_.groups().submit(info->group, std::move(commands));

@@ -14,6 +14,7 @@
 #include "broker/base/done.h"
 #include "broker/queue/stream/stream_trim.h"
 #include "broker/runtime/timer.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/reactor_context.h"
 
@@ -22,7 +23,6 @@ namespace warren::service {
 class StreamCalls final : private GroupSink {
  public:
   explicit StreamCalls(ReactorContext& context);
-  ~StreamCalls() override;
 
   // The highest publishing id that the stream has stored from that producer, or 0 if it has none.
   void last_id(QueueId stream, std::string_view producer, Done<std::uint64_t> done);
@@ -45,7 +45,7 @@ class StreamCalls final : private GroupSink {
   void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
 
   ReactorContext& context_;
-  std::uint64_t key_ = 0;  // opened by the first call
+  GroupKey key_;  // opened by the first call
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, Call> calls_;
   runtime::Timer timer_;

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/service/backend/group_key.h"
 #include "broker/service/message.h"
 
 namespace warren::service {
@@ -93,10 +94,10 @@ void RetainedScan::await_publishes() {
 // A deposed leader could answer with old values, but cannot commit this command, which has no
 // effect.
 void RetainedScan::confirm_leader() {
-  const std::uint64_t key = groups_.open(nullptr);
-  const queue::DropUpload no_op{{key, 1}, queue::upload_of(key, 1)};
+  GroupKey key(groups_, nullptr);
+  const queue::DropUpload no_op{{key.value(), 1}, queue::upload_of(key.value(), 1)};
   groups_.submit(group_, {queue::ClientCommand(no_op)});
-  groups_.close(key, callbacks_.guard([this](const Result<void>& committed) {
+  key.close(callbacks_.guard([this](const Result<void>& committed) {
     if (!committed) return retry();
     stage_ = Stage::reading;
     advance();

@@ -15,7 +15,7 @@ Deletions::Deletions(runtime::Scheduler& reactor, Groups& groups, Definitions& d
       groups_(groups),
       definitions_(definitions),
       time_limit_(time_limit),
-      key_(groups.open(this)),
+      key_(groups, this),
       retry_(reactor) {}
 
 void Deletions::start(queue::Seal seal, Done<std::uint64_t> done) {
@@ -27,7 +27,7 @@ void Deletions::start(queue::Seal seal, Done<std::uint64_t> done) {
                        std::move(done), std::make_unique<runtime::Timer>(reactor_)};
   one.time_limit->start(time_limit_,
                         [this, tag] { on_sealed(tag, {queue::OutcomeCode::timed_out, 0}); });
-  seal.origin = {key_, tag};
+  seal.origin = {key_.value(), tag};
   groups_.submit(info->group, {seal});
 }
 

@@ -9,6 +9,7 @@
 
 #include "broker/runtime/timer.h"
 #include "broker/service/backend/definitions.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/groups.h"
 
 namespace warren::service {
@@ -40,7 +41,7 @@ class Deletions final : private GroupSink {
   Groups& groups_;
   Definitions& definitions_;
   const Milliseconds time_limit_;
-  const std::uint64_t key_;
+  GroupKey key_;
   std::uint64_t last_tag_ = 0;
   std::map<std::uint64_t, Sealing> sealing_;
   std::set<QueueId> unfinished_;  // to be retried: there was no leader

@@ -48,11 +48,7 @@ HistoryReplay::HistoryReplay(Groups& groups, Definitions& definitions, Source so
       destination_(std::move(destination)),
       progress_(std::move(progress)),
       done_(std::move(done)),
-      channel_(groups.open(this)) {}
-
-HistoryReplay::~HistoryReplay() {
-  groups_.close(channel_, [](const Result<void>&) {});
-}
+      key_(groups, this) {}
 
 // Messages that a node routed before it knew of the binding must be replayed too, so wait until
 // they are in the history.
@@ -67,7 +63,8 @@ void HistoryReplay::start() {
 // message to be replayed is dropped. Closing the channel releases the hold.
 void HistoryReplay::hold() {
   progress_();
-  submit(groups_, source_.group, queue::Hold{{channel_, hold_tag}, upload(), source_.queue, {}});
+  submit(groups_, source_.group,
+         queue::Hold{{key_.value(), hold_tag}, upload(), source_.queue, {}});
 }
 
 void HistoryReplay::on_held(queue::Outcome outcome) {
@@ -184,7 +181,7 @@ void HistoryReplay::on_part(const Result<std::optional<Bytes>>& octets) {
   if (!octets) return end(std::unexpected(octets.error()));
   if (!*octets) {
     for (const Target& target : targets_)
-      submit(groups_, target.group, queue::DropUpload{{channel_, part_tag}, upload()});
+      submit(groups_, target.group, queue::DropUpload{{key_.value(), part_tag}, upload()});
     next_message();
     return give();
   }
@@ -193,7 +190,7 @@ void HistoryReplay::on_part(const Result<std::optional<Bytes>>& octets) {
   octets_ += part.size();
   for (const Target& target : targets_)
     submit(groups_, target.group,
-           queue::Part{{channel_, part_tag},
+           queue::Part{{key_.value(), part_tag},
                        upload(),
                        {part.owner(), {}, {}, {}, part.view()},
                        target.queues});
@@ -204,7 +201,7 @@ void HistoryReplay::publish() {
   const queue::Content& content = page_.front().content;
   const amqp::PropertyScan scan = scan_of(content);
   queue::Publish command;
-  command.origin = {channel_, publish_tag};
+  command.origin = {key_.value(), publish_tag};
   command.content = content;
   command.duplicate = duplicate_key_of(scan);
   command.persistent = scan.persistent();

@@ -15,6 +15,7 @@
 
 #include "broker/catalog/commands/command.h"
 #include "broker/service/backend/definitions.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/groups.h"
 #include "broker/service/publish/destinations.h"
 
@@ -37,7 +38,6 @@ class HistoryReplay final : public GroupSink, public std::enable_shared_from_thi
   // Groups and definitions outlive it. `progress` is called for each page.
   HistoryReplay(Groups& groups, Definitions& definitions, Source source, Destination destination,
                 std::function<void()> progress, Done done);
-  ~HistoryReplay() override;
   HistoryReplay(const HistoryReplay&) = delete;
   HistoryReplay& operator=(const HistoryReplay&) = delete;
 
@@ -60,7 +60,7 @@ class HistoryReplay final : public GroupSink, public std::enable_shared_from_thi
   void next_message();
   void end_if_decided();
   void end(Result<std::uint64_t> result);
-  queue::UploadId upload() const { return queue::upload_of(channel_, upload_); }
+  queue::UploadId upload() const { return queue::upload_of(key_.value(), upload_); }
 
   Groups& groups_;
   Definitions& definitions_;
@@ -68,7 +68,7 @@ class HistoryReplay final : public GroupSink, public std::enable_shared_from_thi
   const Destination destination_;
   const std::function<void()> progress_;
   Done done_;  // null once finished
-  const std::uint64_t channel_;
+  GroupKey key_;
   Ordinal next_;  // where the next page begins
   // later messages arrive through the binding; none: not known yet
   std::optional<Ordinal> end_;

@@ -84,7 +84,7 @@ std::vector<queue::ClientCommand> undo_unsent(std::vector<queue::ClientCommand> 
 }  // namespace
 
 CommitCoordinator::Job& CommitCoordinator::add_job() {
-  if (key_ == 0) key_ = groups_.open(this);
+  if (!key_) key_ = GroupKey(groups_, this);
   Job& job = jobs_[++last_job_];
   job.number = last_job_;
   return job;
@@ -119,14 +119,14 @@ bool CommitCoordinator::may_skip(const Job& job, GroupId group,
 }
 
 void CommitCoordinator::undo(GroupId group, std::vector<queue::ClientCommand> commands) {
-  auto undoing = undo_unsent(std::move(commands), {key_, 0});
+  auto undoing = undo_unsent(std::move(commands), {key_.value(), 0});
   if (!undoing.empty()) groups_.submit(group, std::move(undoing));
 }
 
 // The id is taken only now, because a fence refuses the older ones.
 void CommitCoordinator::start(Job& job) {
   last_time_ = std::max(last_time_ + 1, static_cast<std::uint64_t>(reactor_.now().count()));
-  job.id = {job.id.session, last_time_, key_};
+  job.id = {job.id.session, last_time_, key_.value()};
   window_.add(job.items);
   if (job.secondaries.empty()) return decide(job);
   job.awaited = job.secondaries;
@@ -178,8 +178,8 @@ void CommitCoordinator::recover(GroupId group, const queue::TransactionStep& ste
 queue::Origin CommitCoordinator::origin_of(const Job& job, GroupId group, Action action) const {
   const auto index = static_cast<std::uint64_t>(std::ranges::find(job.secondaries, group) -
                                                 job.secondaries.begin());
-  return {key_, (job.number * commit_tag_groups + index) * commit_tag_actions +
-                    std::to_underlying(action)};
+  return {key_.value(), (job.number * commit_tag_groups + index) * commit_tag_actions +
+                            std::to_underlying(action)};
 }
 
 queue::TransactionStep CommitCoordinator::step_of(const Job& job, GroupId group) const {
@@ -201,7 +201,7 @@ void CommitCoordinator::send_work(Job& job, GroupId group) {
     std::erase(last.secondaries, skipped);
   // A publish to an unreachable host is answered once it is held, whereas a step waits.
   const bool is_optional = may_skip(job, group, commands);
-  const queue::Origin ignored{key_, 0};
+  const queue::Origin ignored{key_.value(), 0};
   for (queue::ClientCommand& command : commands)
     if (auto* settle = std::get_if<queue::Settle>(&command))
       settle->origin = ignored;

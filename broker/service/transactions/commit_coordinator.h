@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/runtime/timer.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/groups.h"
 #include "broker/service/transactions/commit_result.h"
 #include "broker/service/transactions/commit_window.h"
@@ -79,7 +80,7 @@ class CommitCoordinator final : private GroupSink {
   Groups& groups_;
   runtime::Scheduler& reactor_;
   const Milliseconds time_limit_;
-  std::uint64_t key_ = 0;  // opened on first use
+  GroupKey key_;  // opened on first use
   std::uint64_t last_job_ = 0, last_time_ = 0;
   std::map<std::uint64_t, Job> jobs_;
   std::set<std::pair<GroupId, queue::TransactionId>> recovering_;

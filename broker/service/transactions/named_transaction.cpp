@@ -74,8 +74,8 @@ void NamedTransaction::on_publish_ended(bool is_finished) {
 }
 
 queue::UploadId NamedTransaction::begin_upload(const Destinations& to) {
-  if (upload_key_ == 0) upload_key_ = groups_.open(nullptr);
-  const queue::UploadId id = queue::upload_of(upload_key_, ++last_upload_);
+  if (!upload_key_) upload_key_ = GroupKey(groups_, nullptr);
+  const queue::UploadId id = queue::upload_of(upload_key_.value(), ++last_upload_);
   for (const Target& target : to.groups)
     uploads_.emplace(id, target.group);
   return id;
@@ -152,7 +152,7 @@ void NamedTransaction::set_failure(std::string reason) {
   if (!failure_.empty()) return;
   failure_ = std::move(reason);
   storage_.release_all();
-  for (auto& [group, drops] : publishes_.take_back({upload_key_, 0}))
+  for (auto& [group, drops] : publishes_.take_back({upload_key_.value(), 0}))
     for (queue::ClientCommand& drop : drops)
       client_->batch().add(group, std::move(drop));
   replies_.clear();
@@ -165,12 +165,12 @@ void NamedTransaction::set_failure(std::string reason) {
 // Drops the uploads of aborted and unfinished messages.
 void NamedTransaction::drop_uploads() {
   for (const auto& [id, group] : std::exchange(uploads_, {}))
-    client_->batch().add(group, queue::DropUpload{{upload_key_, 0}, id});
+    client_->batch().add(group, queue::DropUpload{{upload_key_.value(), 0}, id});
   client_->batch().flush();
 }
 
 void NamedTransaction::close_upload_key() {
-  if (upload_key_ != 0) groups_.close(std::exchange(upload_key_, 0), [](const Result<void>&) {});
+  upload_key_ = {};
 }
 
 void NamedTransaction::roll_back() {

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "broker/runtime/timer.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/groups.h"
 #include "broker/service/memory/memory_budget.h"
 #include "broker/service/message.h"
@@ -124,7 +125,7 @@ class NamedTransaction : public std::enable_shared_from_this<NamedTransaction> {
   std::map<std::pair<std::uint64_t, DeliveryTag>, KeptSettle> settles_;  // by channel key and tag
   std::size_t settle_bytes_ = 0;
   std::size_t announced_ = 0;  // unfinished EnlistedPublish objects
-  std::uint64_t upload_key_ = 0;
+  GroupKey upload_key_;
   std::uint32_t last_upload_ = 0;
   std::multimap<queue::UploadId, GroupId> uploads_;  // that no kept publish names
   std::string failure_;                              // if set, it can only be rolled back

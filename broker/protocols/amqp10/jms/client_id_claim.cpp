@@ -34,9 +34,8 @@ bool is_generated_client_id(std::string_view id) {
 
 ClientIdClaim::ClientIdClaim(service::Client& client, std::string id, Claimed done)
     : context_(client.context()),
-      id_{client.login().vhost(),
-          std::move(id),
-          {context_.session_id(), context_.groups().open(this)}},
+      key_(context_.groups(), this),
+      id_{client.login().vhost(), std::move(id), {context_.session_id(), key_.value()}},
       done_(std::move(done)) {
   check_owner();
 }
@@ -103,7 +102,7 @@ Checked<void> ClientIdClaim::check() const {
 void ClientIdClaim::release() {
   if (guard_.is_cut()) return;
   guard_.cut();
-  context_.groups().close(id_.owner.key, [](const Result<void>&) {});
+  key_.close();
   if (claims_ > 0)
     context_.definitions().define(catalog::ReleaseClientId{id_},
                                   [](const Result<catalog::Outcome>&) {});

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include "broker/protocols/amqp10/failure.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/client.h"
 
 namespace warren::amqp10 {
@@ -47,6 +48,7 @@ class ClientIdClaim final : private service::GroupSink {
   peers::ReplyStatus on_reply(std::uint64_t secret, const queue::Content* content) override;
 
   service::ReactorContext& context_;
+  service::GroupKey key_;
   const catalog::ClientIdInfo id_;
   const Claimed done_;
   int claims_ = 0;  // sent to the catalog

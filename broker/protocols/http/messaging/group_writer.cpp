@@ -15,19 +15,12 @@ constexpr Milliseconds commit_timeout{15000};  // several elections
 
 GroupWriter::GroupWriter(std::shared_ptr<service::ReactorContext> service)
     : service_(std::move(service)),
-      key_(service_->groups().open(this)),
+      key_(service_->groups(), this),
       wakeup_(service_->io_reactor().io()) {}
 
-GroupWriter::~GroupWriter() {
-  if (!service_->is_stopped()) close();
-}
-
-void GroupWriter::close() {
-  if (!std::exchange(closed_, true)) service_->groups().close(key_, [](const Result<void>&) {});
-}
-
 void GroupWriter::add(GroupId group, queue::ClientCommand command) {
-  std::visit([this](auto& one) { one.origin = {key_, first_tag_ + outcomes_.size()}; }, command);
+  std::visit([this](auto& one) { one.origin = {key_.value(), first_tag_ + outcomes_.size()}; },
+             command);
   unsent_[group].push_back(std::move(command));
   outcomes_.push_back({queue::OutcomeCode::timed_out});
 }

@@ -12,6 +12,7 @@
 #include <span>
 #include <vector>
 
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/groups.h"
 #include "broker/service/reactor_context.h"
 
@@ -20,9 +21,8 @@ namespace warren::http {
 class GroupWriter final : private service::GroupSink {
  public:
   explicit GroupWriter(std::shared_ptr<service::ReactorContext> service);
-  ~GroupWriter() override;
 
-  queue::UploadId new_upload() { return queue::upload_of(key_, ++uploads_); }
+  queue::UploadId new_upload() { return queue::upload_of(key_.value(), ++uploads_); }
   // Fills in the command's origin.
   void add(GroupId group, queue::ClientCommand command);
   // Submits the added commands, and returns their outcomes in the same order. A command that has
@@ -32,20 +32,19 @@ class GroupWriter final : private service::GroupSink {
   boost::asio::awaitable<std::vector<queue::Outcome>> commit_with_values();
   // Must be called last. The destructor cannot do this once the node stops, because it may then run
   // after the groups have been destroyed.
-  void close();
+  void close() { key_.close(); }
 
  private:
   void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
 
   const std::shared_ptr<service::ReactorContext> service_;
-  const std::uint64_t key_;
+  service::GroupKey key_;
   boost::asio::steady_timer wakeup_;
   std::map<GroupId, std::vector<queue::ClientCommand>> unsent_;
   std::vector<queue::Outcome> outcomes_;
   std::uint64_t first_tag_ = 1;  // of outcomes_
   std::size_t undecided_ = 0;
   std::uint32_t uploads_ = 0;
-  bool closed_ = false;
 };
 
 }  // namespace warren::http

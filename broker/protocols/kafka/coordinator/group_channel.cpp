@@ -25,13 +25,9 @@ std::vector<std::uint64_t> overdue_tags(const std::map<std::uint64_t, Call>& cal
 
 GroupChannel::GroupChannel(const CoordinatorPorts& ports)
     : ports_(ports),
-      key_(ports.groups.open(this)),
+      key_(ports.groups, this),
       ticked_at_(ports.reactor.now()),
       timer_(ports.reactor) {}
-
-GroupChannel::~GroupChannel() {
-  ports_.groups.close(key_, [](const Result<void>&) {});
-}
 
 void GroupChannel::send(GroupCommand command, OnOutcome done) {
   const GroupId host = host_of(catalog(), command.key);
@@ -40,7 +36,7 @@ void GroupChannel::send(GroupCommand command, OnOutcome done) {
 
 void GroupChannel::send_to(GroupId host, GroupCommand command, OnOutcome done) {
   command.catalog_index = catalog().index();
-  command.connection = key_;
+  command.connection = key_.value();
   auto encode = [command = std::move(command)](std::uint64_t seen) mutable {
     command.seen = seen;
     return encode_group_command(command);
@@ -71,7 +67,7 @@ void GroupChannel::submit(std::uint64_t tag) {
     return ports_.reactor.post(guard_.guard(
         [this, tag] { on_outcome(tag, GroupOutcome{ErrorCode::message_too_large}.encode()); }));
   std::vector<queue::ClientCommand> commands;
-  commands.emplace_back(queue::PartCommand{{key_, tag}, command.part, std::move(payload)});
+  commands.emplace_back(queue::PartCommand{{key_.value(), tag}, command.part, std::move(payload)});
   ports_.groups.submit(host, std::move(commands));
 }
 

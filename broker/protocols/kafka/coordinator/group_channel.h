@@ -14,6 +14,7 @@
 #include "broker/protocols/kafka/groups/group_command.h"
 #include "broker/runtime/timer.h"
 #include "broker/service/backend/definitions.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/groups.h"
 #include "broker/service/callback_guard.h"
 
@@ -48,7 +49,6 @@ class GroupChannel final : private service::GroupSink {
   std::function<void()> on_stale_command;
 
   explicit GroupChannel(const CoordinatorPorts& ports);
-  ~GroupChannel() override;
 
   const catalog::Snapshot& catalog() const { return *ports_.definitions.catalog(); }
   // Sets `catalog_index`, `connection` and `seen`, and resolves write conflicts. After the time
@@ -57,7 +57,7 @@ class GroupChannel final : private service::GroupSink {
   void send_to(GroupId host, GroupCommand command, OnOutcome done);
   // After the time limit, the outcome is timed_out.
   void send_command(GroupId host, Command command, OnDecided done);
-  std::uint64_t connection() const { return key_; }
+  std::uint64_t connection() const { return key_.value(); }
   // Call it several times a second, and before each request, to notice a freeze of this node.
   void on_tick(BootTime now);
   // Call it if the client's requests may have waited for a long time.
@@ -89,7 +89,7 @@ class GroupChannel final : private service::GroupSink {
   void expire();
 
   const CoordinatorPorts ports_;
-  const std::uint64_t key_;
+  service::GroupKey key_;
   std::map<std::uint64_t, Sent> sent_;  // both by tag
   std::map<std::uint64_t, Asked> asked_;
   std::uint64_t last_tag_ = 0;

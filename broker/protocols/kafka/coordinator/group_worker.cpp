@@ -7,6 +7,7 @@
 #include "broker/protocols/kafka/groups/group_part.h"
 #include "broker/protocols/kafka/groups/group_part_id.h"
 #include "broker/protocols/kafka/groups/group_watch.h"
+#include "broker/service/backend/group_key.h"
 
 namespace warren::kafka {
 
@@ -23,11 +24,11 @@ class GroupWorker final : public service::PartWorker, private service::GroupSink
   void on_node_stop() override { epochs_.stop(); }
 
   void take(GroupId source, std::any work) override {
-    if (key_ == 0) key_ = groups_.open(this);
+    if (!key_) key_ = service::GroupKey(groups_, this);
     std::vector<queue::ClientCommand> commands;
     for (const GroupCommand& command : std::any_cast<GroupWorkDue&>(work))
-      commands.emplace_back(
-          queue::PartCommand{{key_, ++last_tag_}, group_part_id, encode_group_command(command)});
+      commands.emplace_back(queue::PartCommand{
+          {key_.value(), ++last_tag_}, group_part_id, encode_group_command(command)});
     groups_.submit(source, std::move(commands));
   }
 
@@ -36,7 +37,8 @@ class GroupWorker final : public service::PartWorker, private service::GroupSink
 
   service::Groups& groups_;
   RecoveryEpochs epochs_;
-  std::uint64_t key_ = 0, last_tag_ = 0;
+  service::GroupKey key_;
+  std::uint64_t last_tag_ = 0;
 };
 
 }  // namespace

@@ -7,7 +7,7 @@ namespace warren::kafka {
 // The question is a command, because a replaced leader could answer a query from a state in which
 // the transaction has not begun.
 void OrphanResolver::check(GroupId source, const PossibleOrphans& reported) {
-  if (key_ == 0) key_ = ports_.groups.open(this);
+  if (!key_) key_ = service::GroupKey(ports_.groups, this);
   for (const auto& [transaction, open] : reported) {
     const Check check{source, transaction};
     if (!ports_.groups.writable(open.coordinator) || !running_.try_emplace(check, open).second)
@@ -17,7 +17,7 @@ void OrphanResolver::check(GroupId source, const PossibleOrphans& reported) {
     command.set_catalog(*ports_.definitions.catalog());
     std::vector<queue::ClientCommand> commands;
     commands.emplace_back(queue::PartCommand{
-        {key_, last_tag_}, transaction_part_id, encode_transaction_command(command)});
+        {key_.value(), last_tag_}, transaction_part_id, encode_transaction_command(command)});
     ports_.groups.submit(open.coordinator, std::move(commands));
   }
 }

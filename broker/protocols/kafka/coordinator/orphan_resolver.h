@@ -10,6 +10,7 @@
 
 #include "broker/protocols/kafka/coordinator/transaction_markers.h"
 #include "broker/protocols/kafka/transactions/orphan_watch.h"
+#include "broker/service/backend/group_key.h"
 
 namespace warren::kafka {
 
@@ -28,7 +29,8 @@ class OrphanResolver final : private service::GroupSink {
 
   const CoordinatorPorts ports_;
   MarkerSender markers_;
-  std::uint64_t key_ = 0, last_tag_ = 0;
+  service::GroupKey key_;
+  std::uint64_t last_tag_ = 0;
   std::map<Check, PossibleOrphan> running_;
   std::map<std::uint64_t, Check> asked_;  // by tag
 };

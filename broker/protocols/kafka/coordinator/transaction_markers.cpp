@@ -9,9 +9,9 @@
 namespace warren::kafka {
 
 void MarkerSender::send(const Markers& markers, std::function<void(bool)> done) {
-  if (key_ == 0) key_ = ports_.groups.open(this);
+  if (!key_) key_ = service::GroupKey(ports_.groups, this);
   const catalog::Snapshot& catalog = *ports_.definitions.catalog();
-  const queue::Origin origin{key_, ++last_tag_};
+  const queue::Origin origin{key_.value(), ++last_tag_};
   const auto [producer_id, number] = markers.transaction;
   const auto batch = std::make_shared<const records::kafka::Marker>(records::kafka::make_marker(
       {static_cast<std::uint64_t>(producer_id), static_cast<std::uint16_t>(markers.epoch), number},

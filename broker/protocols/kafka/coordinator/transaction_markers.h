@@ -11,6 +11,7 @@
 
 #include "broker/protocols/kafka/coordinator/group_channel.h"
 #include "broker/protocols/kafka/transactions/transaction_command.h"
+#include "broker/service/backend/group_key.h"
 
 namespace warren::kafka {
 
@@ -41,7 +42,8 @@ class MarkerSender final : private service::GroupSink {
   void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
 
   const CoordinatorPorts ports_;
-  std::uint64_t key_ = 0, last_tag_ = 0;
+  service::GroupKey key_;
+  std::uint64_t last_tag_ = 0;
   std::map<std::uint64_t, Sent> sent_;  // by tag
 };
 

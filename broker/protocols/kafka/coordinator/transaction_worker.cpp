@@ -10,6 +10,7 @@
 #include "broker/protocols/kafka/groups/field_codec.h"
 #include "broker/protocols/kafka/transactions/transaction_part.h"
 #include "broker/protocols/kafka/transactions/transaction_watch.h"
+#include "broker/service/backend/group_key.h"
 
 namespace warren::kafka {
 
@@ -57,11 +58,11 @@ class TransactionWorker final : public service::PartWorker, private service::Gro
   }
 
   void submit(GroupId host, TransactionCommand command) {
-    if (key_ == 0) key_ = ports_.groups.open(this);
+    if (!key_) key_ = service::GroupKey(ports_.groups, this);
     command.set_catalog(*ports_.definitions.catalog());
     std::vector<queue::ClientCommand> commands;
     commands.emplace_back(queue::PartCommand{
-        {key_, ++last_tag_}, transaction_part_id, encode_transaction_command(command)});
+        {key_.value(), ++last_tag_}, transaction_part_id, encode_transaction_command(command)});
     ports_.groups.submit(host, std::move(commands));
   }
 
@@ -71,7 +72,8 @@ class TransactionWorker final : public service::PartWorker, private service::Gro
   MarkerSender markers_;
   OrphanResolver orphans_;
   std::set<TransactionNumber> marking_;
-  std::uint64_t key_ = 0, last_tag_ = 0;
+  service::GroupKey key_;
+  std::uint64_t last_tag_ = 0;
 };
 
 }  // namespace

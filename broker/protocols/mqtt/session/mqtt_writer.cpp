@@ -9,6 +9,7 @@
 #include "broker/protocols/mqtt/state/fence_payloads.h"
 #include "broker/protocols/mqtt/state/mqtt_encoding.h"
 #include "broker/runtime/log.h"
+#include "broker/service/backend/group_key.h"
 
 namespace warren::mqtt {
 
@@ -17,10 +18,10 @@ namespace {
 // `done` gets an error if the command is not decided in time. It may still be applied.
 template <typename Command>
 void send_without_sink(service::Groups& groups, GroupId group, Command command, Done<void> done) {
-  const std::uint64_t key = groups.open(nullptr);
-  command.origin = {key, 1};
+  service::GroupKey key(groups, nullptr);
+  command.origin = {key.value(), 1};
   groups.submit(group, {queue::ClientCommand(std::move(command))});
-  groups.close(key, std::move(done));
+  key.close(std::move(done));
 }
 
 // A node's commands to a group are applied in order, so these two send one without effect.

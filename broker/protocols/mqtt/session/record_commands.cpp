@@ -14,8 +14,8 @@
 namespace warren::mqtt {
 
 std::uint64_t RecordCommands::key() {
-  if (key_ == 0) key_ = ports_.groups.open(&owner_);
-  return key_;
+  if (!key_) key_ = service::GroupKey(ports_.groups, &owner_);
+  return key_.value();
 }
 
 void RecordCommands::send(GroupId group, const MqttOperation& operation, OnOutcome done) {
@@ -91,7 +91,8 @@ void RecordCommands::on_outcomes(std::span<const queue::CommandOutcome> outcomes
 void RecordCommands::close(std::function<void()> done) {
   guard_.cut();
   waiting_.clear();
-  ports_.groups.close(key(), [done = std::move(done)](const Result<void>&) {
+  key();  // only an open key calls `done`
+  key_.close([done = std::move(done)](const Result<void>&) {
     if (done) done();
   });
 }

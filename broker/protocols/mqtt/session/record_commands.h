@@ -12,6 +12,7 @@
 #include "broker/protocols/mqtt/state/mqtt_command.h"
 #include "broker/runtime/scheduler.h"
 #include "broker/service/backend/definitions.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/groups.h"
 #include "broker/service/callback_guard.h"
 
@@ -70,7 +71,8 @@ class RecordCommands {
 
   const MqttPorts& ports_;
   service::GroupSink& owner_;
-  std::uint64_t key_ = 0, last_tag_ = 0;
+  service::GroupKey key_;
+  std::uint64_t last_tag_ = 0;
   std::map<std::uint64_t, OnOutcome> waiting_;  // by tag
   service::CallbackGuard guard_;
 };

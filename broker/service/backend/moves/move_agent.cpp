@@ -108,8 +108,9 @@ void MoveAgent::begin(const catalog::QueueMove& move) {
 
 // A step that fails is not repeated: the source's leader aborts the switch and begins another.
 void MoveAgent::submit(const Switch& one, queue::MoveAction action) {
-  if (key_ == 0) key_ = own_groups().open(this);
-  const queue::Origin origin{key_, action == queue::MoveAction::pause ? one.epoch.value : 0};
+  if (!key_) key_ = GroupKey(own_groups(), this);
+  const queue::Origin origin{key_.value(),
+                             action == queue::MoveAction::pause ? one.epoch.value : 0};
   own_groups().submit(one.source, {queue::MoveStep{origin, action, one.queue, one.epoch}});
 }
 

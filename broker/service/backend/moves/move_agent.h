@@ -16,6 +16,7 @@
 #include "broker/cluster/lane/lanes.h"
 #include "broker/queue_group/moves/queue_handover.h"
 #include "broker/runtime/timer.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/moves/moving_groups.h"
 
 namespace warren::service {
@@ -62,7 +63,7 @@ class MoveAgent final : private GroupSink {
   std::shared_ptr<const catalog::Snapshot> catalog_;
   std::map<QueueId, Switch> switches_;
   std::set<QueueId> placed_;  // the queues that the reactors have redirects for
-  std::uint64_t key_ = 0;     // opened on first use
+  GroupKey key_;              // opened on first use
 };
 
 }  // namespace warren::service

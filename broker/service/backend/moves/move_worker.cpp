@@ -12,9 +12,9 @@ namespace warren::service {
 
 void MoveWorker::take(GroupId source, queue_group::MoveWork work) {
   if (work.change) return define({source, work.id}, *work.change);
-  if (key_ == 0) key_ = groups_.open(this);
+  if (!key_) key_ = GroupKey(groups_, this);
   askers_[++last_tag_] = {source, work.id};
-  std::visit([this](auto& last) { last.origin = {key_, last_tag_}; }, work.commands.back());
+  std::visit([this](auto& last) { last.origin = {key_.value(), last_tag_}; }, work.commands.back());
   groups_.submit_whole(work.group, std::move(work.commands));
 }
 

@@ -10,6 +10,7 @@
 #include "broker/cluster/lane/lane.h"
 #include "broker/queue_group/events.h"
 #include "broker/service/backend/definitions.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/groups.h"
 
 namespace warren::service {
@@ -33,7 +34,7 @@ class MoveWorker final : private GroupSink {
   Groups& groups_;
   Definitions& definitions_;
   peers::Wire& wire_;
-  std::uint64_t key_ = 0;  // opened on first use
+  GroupKey key_;  // opened on first use
   std::uint64_t last_tag_ = 0;
   std::map<std::uint64_t, Asker> askers_;  // by tag
 };

@@ -222,13 +222,13 @@ GroupCommands MovingGroups::readdress(GroupId group, Commands commands, bool rep
       reactor_.post([this, origin] { report({origin, {queue::OutcomeCode::queue_gone, 0}}); });
     const bool is_split = reports_outcomes && pieces.size() > 1;
     if (is_split) {
-      if (key_ == 0) key_ = groups_.open(this);
+      if (!key_) key_ = GroupKey(groups_, this);
       splits_[++last_split_] = {origin, pieces.size()};
     }
     for (auto& [to, piece] : pieces) {
       if (is_split) {
         groups_.note_group(origin.channel, to);
-        origin_in(piece) = {key_, last_split_};
+        origin_in(piece) = {key_.value(), last_split_};
       }
       commands_of(addressed, to).push_back(std::move(piece));
     }
@@ -386,7 +386,7 @@ void MovingGroups::hold_commands(GroupId group, Commands commands, queue_group::
     held_bytes_[group] += held_size_of(command);
   }
   const auto held = std::make_shared<Commands>(std::move(commands));
-  if (key_ == 0) key_ = groups_.open(this);
+  if (!key_) key_ = GroupKey(groups_, this);
   const auto repeat = [=, this, lost_before = lost_incarnations_] {
     if (together == queue_group::Together::yes) return submit_whole(group, std::move(*held));
     if (lost_before != lost_incarnations_) refuse_numbered(*held);

@@ -15,6 +15,7 @@
 
 #include "broker/queue_group/moves/queue_handover.h"
 #include "broker/runtime/timer.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/lane_groups.h"
 #include "broker/service/backend/moves/holding_groups.h"
 #include "broker/service/backend/moves/redirects.h"
@@ -118,7 +119,7 @@ class MovingGroups final : public HoldingGroups, private GroupSink {
   bool was_last_submit_held_ = false;
   std::optional<BootTime> repeated_deadline_;  // of the call that is being repeated
   runtime::Timer timer_;
-  std::uint64_t key_ = 0;  // opened for the first split or held command
+  GroupKey key_;  // opened for the first split or held command
   std::uint64_t lost_incarnations_ = 0;
   std::uint64_t last_split_ = 0;
   std::map<std::uint64_t, Split> splits_;

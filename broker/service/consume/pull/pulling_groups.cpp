@@ -62,6 +62,7 @@ class PullingGroups::Relay final : public GroupSink {
 
 PullingGroups::PullingGroups(const PullPorts& ports)
     : ports_(ports),
+      lower_lifetime_(ports.groups.lifetime()),
       holding_(dynamic_cast<const HoldingGroups*>(&ports.groups)),
       slots_(all_oversized_pages) {}
 
@@ -76,6 +77,7 @@ std::uint64_t PullingGroups::open(GroupSink* sink) {
 }
 
 void PullingGroups::close(std::uint64_t key, Done<void> done) {
+  if (lower_lifetime_.expired()) return;
   const auto closed = relays_.extract(key);
   if (closed)
     for (const ConsumerNumber consumer : closed.mapped()->readers())

@@ -77,6 +77,8 @@ class PullingGroups final : public HoldingGroups {
   void divide_page_budget();
 
   const PullPorts ports_;
+  // The last owner of a ReactorContext may be destroyed after the backend.
+  const std::weak_ptr<const void> lower_lifetime_;
   const HoldingGroups* const holding_;                      // ports_.groups, if it is of that kind
   std::map<std::uint64_t, std::unique_ptr<Relay>> relays_;  // by key
   std::map<GroupId, queue::SessionFlow> flows_;

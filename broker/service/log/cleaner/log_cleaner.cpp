@@ -186,14 +186,14 @@ void LogCleaner::process(std::vector<StoredRow> rows) {
 }
 
 void LogCleaner::commit() {
-  if (key_ == 0) key_ = ports_.groups.open(this);
+  if (!key_) key_ = GroupKey(ports_.groups, this);
   CleanedRows& cleaned = *job_->cleaned;
   std::vector<queue::ClientCommand> commands;
   commands.reserve(cleaned.replacements.size() + 1);
   for (records::CleanedBatch& batch : std::exchange(cleaned.replacements, {}))
     commands.emplace_back(publish_of(std::move(batch)));
-  commands.emplace_back(
-      queue::PartCommand{{key_, ++awaited_tag_}, queue::cleaner_part_id, cleaned.command.encode()});
+  commands.emplace_back(queue::PartCommand{
+      {key_.value(), ++awaited_tag_}, queue::cleaner_part_id, cleaned.command.encode()});
   ports_.groups.submit_whole(job_->group, std::move(commands));
   charge(cleaned.replacement_bytes);
   job_timer_.start(clean_command_time_limit, [this] {
@@ -205,12 +205,13 @@ void LogCleaner::commit() {
 queue::Publish LogCleaner::publish_of(records::CleanedBatch batch) {
   const auto owner = std::make_shared<const records::CleanedBatch>(std::move(batch));
   queue::Publish publish;
-  publish.origin = {key_, 0};
+  publish.origin = {key_.value(), 0};
   publish.queues = {job_->stream};
   publish.persistent = true;
   publish.restored.as = queue::RestoredAs::replacement;
   std::string_view body = owner->body;
-  if (body.size() > config_.part_bytes) publish.upload = queue::upload_of(key_, ++last_upload_);
+  if (body.size() > config_.part_bytes)
+    publish.upload = queue::upload_of(key_.value(), ++last_upload_);
   for (; body.size() > config_.part_bytes; body.remove_prefix(config_.part_bytes)) {
     const queue::Content part{.owner = owner, .body = body.substr(0, config_.part_bytes)};
     ports_.groups.submit(job_->group,

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "broker/runtime/timer.h"
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/part_worker.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/log/cleaner/backup_pause.h"
@@ -83,7 +84,7 @@ class LogCleaner final : private GroupSink {
   CleaningBacklog backlog_;
   std::optional<Job> job_;
   metrics::CleanerReading reading_;
-  std::uint64_t key_ = 0;          // opened by the first command
+  GroupKey key_;                   // opened by the first command
   std::uint64_t awaited_tag_ = 0;  // of the command that is under way; it rises after each
   std::uint32_t last_upload_ = 0;
   BootTime paced_until_{};

@@ -8,20 +8,18 @@
 #include <utility>
 #include <vector>
 
+#include "broker/service/backend/group_key.h"
 #include "broker/service/backend/groups.h"
 
 namespace warren::service {
 
 class RowHold final : private GroupSink {
  public:
-  RowHold(Groups& groups, GroupId group, QueueId stream, MessageId row)
-      : groups_(groups), key_(groups.open(this)) {
+  RowHold(Groups& groups, GroupId group, QueueId stream, MessageId row) : key_(groups, this) {
     std::vector<queue::ClientCommand> commands;
-    commands.emplace_back(queue::Hold{{key_, 1}, queue::upload_of(key_, 1), stream, row});
-    groups_.submit(group, std::move(commands));
-  }
-  ~RowHold() override {
-    groups_.close(key_, [](const Result<void>&) {});
+    commands.emplace_back(
+        queue::Hold{{key_.value(), 1}, queue::upload_of(key_.value(), 1), stream, row});
+    groups.submit(group, std::move(commands));
   }
   RowHold(const RowHold&) = delete;
   RowHold& operator=(const RowHold&) = delete;
@@ -29,8 +27,7 @@ class RowHold final : private GroupSink {
  private:
   void on_outcomes(std::span<const queue::CommandOutcome>) override {}
 
-  Groups& groups_;
-  const std::uint64_t key_;
+  GroupKey key_;
 };
 
 }  // namespace warren::service

@@ -34,8 +34,8 @@ class RecordingDoor final : public Groups, public Definitions {
     EXPECT_EQ(group, source);
     fetched.push_back({std::get<queue_group::FetchPart>(question).part, done});
   }
+  void close(std::uint64_t, Done<void>) override {}
   // What a worker never asks.
-  void close(std::uint64_t, Done<void>) override { FAIL(); }
   void submit_whole(GroupId, std::vector<queue::ClientCommand>) override { FAIL(); }
   void commit(GroupCommands, OnCommit, const CommitOptions&) override { FAIL(); }
   void grant(GroupId, queue_group::Credit) override { FAIL(); }
