@@ -1,5 +1,6 @@
 #include "broker/catalog_group/catalog_session.h"
 
+#include <string>
 #include <utility>
 #include <variant>
 
@@ -9,15 +10,18 @@ namespace warren::catalog_group {
 
 namespace {
 
-Result<catalog::Outcome> no_answer() {
+// A command that was sent may still be applied.
+Result<catalog::Outcome> no_answer(bool was_sent) {
   return fail(ReplyCode::internal_error,
-              "the definitions cannot change, because there is no metadata leader: a majority of "
-              "the nodes must be up");
+              std::string(was_sent ? "the outcome is unknown, and the change may still take effect"
+                                   : "nothing was changed") +
+                  ": no metadata leader has answered in time. A majority of the nodes must be up");
 }
 
 Result<catalog::Outcome> no_session() {
   return fail(ReplyCode::connection_forced,
-              "this node was declared dead while the request was pending: reconnect and try again");
+              "this node was declared dead while the request was pending, so its outcome is "
+              "unknown: reconnect and try again");
 }
 
 }  // namespace
@@ -46,15 +50,16 @@ void CatalogSession::send_queued() {
 
 void CatalogSession::tick(BootTime now) {
   stream_.tick(now);
-  auto expire = [&](Waiting& waiting) {
+  auto expire = [&](Waiting& waiting, bool was_sent) {
     if (waiting.done && waiting.deadline <= now)
-      late_.push_back([done = std::exchange(waiting.done, {})] { done(no_answer()); });
+      late_.push_back(
+          [done = std::exchange(waiting.done, {}), was_sent] { done(no_answer(was_sent)); });
   };
   for (auto& [number, waiting] : waiting_)
-    expire(waiting);
+    expire(waiting, true);
   // A command that times out before it was sent is dropped.
   while (!queued_.empty() && queued_.front().second.deadline <= now) {
-    expire(queued_.front().second);
+    expire(queued_.front().second, false);
     queued_.pop_front();
   }
 }

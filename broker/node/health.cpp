@@ -89,9 +89,14 @@ std::string Health::unhealthy_reason() const {
   const std::lock_guard lock(mutex_);
   // A stalled disk may cost the node its lease, so it is the more useful reason.
   if (!disk_stall_.empty()) return disk_stall_;
-  if (runtime::boot_now() - routing_lease_grace >= status_.routes_until.load())
+  if (lacks_quorum())
     return "this node has no routing lease: it cannot reach a quorum of the nodes";
   return missing_;
+}
+
+bool Health::lacks_quorum() const {
+  return status_.serving &&
+         runtime::boot_now() - routing_lease_grace >= status_.routes_until.load();
 }
 
 // A memory alarm is not reported while the node catches up after its start. It needs that memory

@@ -54,6 +54,9 @@ class Health final : public inspect::HealthView {
   std::vector<std::string> alarms() const override;
   std::vector<inspect::Certificate> certificates() const override;
   std::vector<inspect::RevocationList> revocation_lists() const override;
+  // The node has served clients, but its routing lease has expired for longer than an election
+  // takes.
+  bool lacks_quorum() const;
   bool has_certificate_alarm() const { return !certificates_.alarms().empty(); }
   cluster::Leaving leaving() const override { return leaving_; }
 

@@ -8,6 +8,7 @@
 
 #include "broker/auth_backends/trust_store/trust_store.h"
 #include "broker/inspect/node/node_inspector.h"
+#include "broker/node/health.h"
 #include "broker/node/node_definitions.h"
 #include "broker/node/plugins/front_ends.h"
 #include "broker/queue_group/queries.h"
@@ -58,8 +59,8 @@ void connect_trust_store(http::Context& context,
 }  // namespace
 
 std::unique_ptr<http::Context> make_http_context(const HttpContextParts& parts) {
-  const auto& [settings, login_chains, definitions, inspector, control, background, trust_store] =
-      parts;
+  const auto& [settings, login_chains, definitions, inspector, health, control, background,
+               trust_store] = parts;
   http::Context context{settings, inspector, control};
   context.authenticate = std::bind_front(&auth::Chain::authenticate, &login_chains.http_api);
   context.clear_auth_cache = [&login_chains] { login_chains.clear_cache(); };
@@ -72,6 +73,7 @@ std::unique_ptr<http::Context> make_http_context(const HttpContextParts& parts) 
       std::bind_front(&inspect::LocalNode::count_http_login, &inspector.local_node());
   context.catalog = std::bind_front(&NodeDefinitions::catalog, &definitions);
   context.define = std::bind_front(&NodeDefinitions::define, &definitions);
+  context.lacks_quorum = std::bind_front(&Health::lacks_quorum, &health);
   context.service = std::bind_front(&NodeDefinitions::service, &definitions);
   context.run_aside = [&background](auto work) { background.post(std::move(work)); };
   context.set_drained = std::bind_front(&NodeInspector::set_drained, &inspector);

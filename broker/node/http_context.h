@@ -12,6 +12,7 @@ namespace warren {
 namespace auth_backends {
 class TrustStore;
 }
+class Health;
 class NodeDefinitions;
 class NodeInspector;
 
@@ -21,6 +22,7 @@ struct HttpContextParts {
   const auth_backends::LoginChains& login_chains;
   NodeDefinitions& definitions;
   NodeInspector& inspector;
+  const Health& health;
   http::NodeControl& control;
   runtime::Scheduler& background;                          // runs work that would delay clients
   std::shared_ptr<auth_backends::TrustStore> trust_store;  // may be null

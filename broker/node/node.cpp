@@ -430,7 +430,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
                        std::bind_front(&Node::set_plugin, this), resource_watch_},
       peers_->credentials().guard(), peers_->credentials().tls());
   definitions_ = std::make_unique<NodeDefinitions>(status_, reactors_->at(0));
-  http_context_ = make_http_context({settings_, *login_chains_, *definitions_, *inspector_,
+  http_context_ = make_http_context({settings_, *login_chains_, *definitions_, *inspector_, health_,
                                      *lifecycle_, *listings_, tls_contexts_.trust_store});
   http_context_->reactor = &reactors_->at(0);
   query_server_->on_drain(std::bind_front(&http::NodeControl::set_drained, lifecycle_.get()));

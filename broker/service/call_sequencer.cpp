@@ -42,8 +42,9 @@ void CallSequencer::prolong() {
 void CallSequencer::on_tick(BootTime now) {
   if (!busy_ || now < deadline_) return;
   abandon();
-  tell(fail(ReplyCode::internal_error,
-            fmt::format("{}: the cluster did not answer in time", call_)));
+  tell(fail(
+      ReplyCode::internal_error,
+      fmt::format("{}: the cluster did not answer in time, so the outcome is unknown", call_)));
 }
 
 void CallSequencer::abandon() {

@@ -67,6 +67,9 @@ struct Context {
   // `done` runs within a bounded time, once every node has applied the command. Error: 541, no
   // leader.
   std::function<void(catalog::Command, Done<catalog::Outcome> done)> define;
+  // Whether the node's readiness check fails for lack of a quorum. An election is too short for
+  // that.
+  std::function<bool()> lacks_quorum = [] { return false; };
   // Call it on the server's reactor only. Null until the node serves clients.
   std::function<std::shared_ptr<service::ReactorContext>()> service;
   // Runs `work` on a thread that serves no clients. It is dropped once the node stops.

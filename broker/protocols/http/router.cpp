@@ -103,6 +103,14 @@ std::optional<Response> authorize(const Context& context, Access access, const R
   return std::nullopt;
 }
 
+std::optional<Response> refuse_without_quorum(const Context& context, const Route& route) {
+  if (route.method == "GET" || route.quorum == Quorum::not_needed || !context.lacks_quorum())
+    return std::nullopt;
+  return error_response(503, "service_unavailable",
+                        "nothing was changed, because this node cannot reach a quorum. Start the "
+                        "nodes that 'warrenctl status' names, or see docs/operate/quorum-loss.md");
+}
+
 // The same rule for listing handlers, which ask the inspector.
 boost::asio::awaitable<bool> is_vhost_missing(inspect::Inspector& inspector, std::string name) {
   for (const auto& vhost : co_await collect<inspect::Vhost>(inspector, "")) {
@@ -118,6 +126,7 @@ boost::asio::awaitable<Response> dispatch(Context& context, Match match, Request
     co_return authorizer_outage();
   if (auto refused = authorize(context, match.route->access, request))
     co_return *std::move(refused);
+  if (auto refused = refuse_without_quorum(context, *match.route)) co_return *std::move(refused);
 
   ListingHandler* const* listing = std::get_if<ListingHandler*>(&match.route->handler);
   if (listing == nullptr) {

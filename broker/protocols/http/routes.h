@@ -32,11 +32,18 @@ enum class Access : std::uint8_t {
   administrator,
 };
 
+// Whether a route that is not a GET works on a node that has lost its quorum.
+enum class Quorum : std::uint8_t {
+  needed,      // the router refuses it then, because a proposed change could take effect later
+  not_needed,  // it only reads, concerns nodes or connections, or recovers the quorum
+};
+
 struct Route {
   std::string_view method;
   std::string_view pattern;  // the segments below /api; ":name" matches any one segment
   std::variant<Handler*, ListingHandler*> handler;
   Access access;
+  Quorum quorum = Quorum::needed;
 };
 
 // If several routes match a request, the one with the fewest parameters wins, and then the first.

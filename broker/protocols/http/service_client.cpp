@@ -95,7 +95,8 @@ asio::awaitable<Result<void>> ServiceClient::await(Result<void> begun,
                                     wakeup_.async_wait(asio::as_tuple(asio::use_awaitable)));
              !is_woken)
       on_ended({ReplyCode::internal_error,
-                "the broker did not answer; publishers wait while there is an alarm"});
+                "the broker did not answer, so the outcome is unknown; publishers wait while there "
+                "is an alarm"});
   }
   if (error_) co_return std::unexpected(*error_);
   co_return Result<void>();

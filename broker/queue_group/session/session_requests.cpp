@@ -42,7 +42,8 @@ bool waits_long(const StreamRequest& request) {
 
 Error no_leader() {
   return {ReplyCode::internal_error,
-          "the queue's leader did not answer: check that a quorum of its replicas is running"};
+          "the queue's leader did not answer, so the outcome is unknown: check that a quorum of "
+          "its replicas is running"};
 }
 
 void SessionRequests::ask(const StreamRequest& request, Replied replied, BootTime now,

@@ -46,7 +46,9 @@ void Deletions::on_sealed(std::uint64_t tag, queue::Outcome outcome) {
   if (outcome.code == not_empty)
     return one.done(fail(ReplyCode::precondition_failed, one.name + " is not empty"));
   if (outcome.code == timed_out || outcome.code == session_ended)
-    return one.done(fail(ReplyCode::internal_error, one.name + " has no leader now"));
+    return one.done(fail(
+        ReplyCode::internal_error,
+        "the outcome is unknown: " + one.name + " has no leader now, and may still be deleted"));
   definitions_.define(catalog::DeleteQueue{one.queue},
                       [done = one.done, outcome](const auto& deleted) {
                         if (!deleted) return done(std::unexpected(deleted.error()));

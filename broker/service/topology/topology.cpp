@@ -327,7 +327,9 @@ Result<void> Topology::try_purge_queue(std::string_view name, const Then<std::ui
     if (outcome.code == queue::OutcomeCode::queue_gone)
       return std::unexpected(catalog::not_found_queue(name, vhost()));
     if (outcome.code != queue::OutcomeCode::ok)
-      return fail(ReplyCode::internal_error, "queue.purge was not committed");
+      return fail(ReplyCode::internal_error,
+                  "the outcome is unknown: queue.purge was not committed in time, and may still "
+                  "take effect");
     log_audit(client_.actor(), action, fmt::format("done, {} messages", outcome.value));
     then(outcome.value);
     return {};

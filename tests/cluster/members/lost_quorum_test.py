@@ -1,4 +1,4 @@
-"""A node that is out of reach causes neither a second active consumer nor a false confirm."""
+"""A node that is out of reach causes no second active consumer, false confirm or late change."""
 
 import signal
 import time
@@ -32,6 +32,26 @@ def test_a_short_dead_timeout_replaces_no_consumer_before_its_lease_ends(fleet):
         nodes[1].kill()
         assert second.consumer_update()[2]
         assert time.monotonic() - heard_after > LEASE_S - 0.5
+
+
+def test_a_change_that_is_refused_without_a_quorum_never_takes_effect(fleet):
+    node, *others = fleet.start(3)
+    node.fill()
+    api = Management(node.port + HTTP_OFFSET)
+    for other in others:
+        other.kill()
+    wait_until(lambda: api.ask("GET", "warren/ready").status == 503, what="the lease to expire")
+    for method, path, body in (
+            ("DELETE", "queues/%2F/q1", None), ("DELETE", "queues/%2F/q2/contents", None),
+            ("DELETE", "vhosts/%2F", None), ("DELETE", "users/guest", None),
+            ("PUT", "policies/%2F/short", {"pattern": "", "definition": {"max-length": 1}})):
+        answer = api.ask(method, path, body)
+        assert answer.status == 503 and "nothing was changed" in str(answer.body), path
+    assert "nothing was changed" in node.ctl("purge_queue", "q3", code=69)
+    node.ctl("set_log_level", "info")
+    for other in others:
+        other.start()
+    assert node.ready().has_all() and not api.get("policies")
 
 
 def numbered(number):

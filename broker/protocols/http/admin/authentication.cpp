@@ -96,10 +96,12 @@ std::span<const Route> authentication_routes() {
       {"GET", "auth/attempts/:node/source", get_auth_attempts, Access::login},
       {"GET", "auth/hash_password/:password", get_password_hash, Access::administrator},
       {"GET", "auth", get_auth, Access::anyone},
-      {"DELETE", "auth/attempts/:node", reset_auth_attempts, Access::administrator},
-      {"DELETE", "auth/attempts/:node/source", reset_auth_attempts, Access::administrator},
-      {"DELETE", "warren/auth-cache", delete_auth_cache, Access::administrator},
-      {"POST", "warren/authenticate", post_authenticate, Access::administrator},
+      {"DELETE", "auth/attempts/:node", reset_auth_attempts, Access::administrator,
+       Quorum::not_needed},
+      {"DELETE", "auth/attempts/:node/source", reset_auth_attempts, Access::administrator,
+       Quorum::not_needed},
+      {"DELETE", "warren/auth-cache", delete_auth_cache, Access::administrator, Quorum::not_needed},
+      {"POST", "warren/authenticate", post_authenticate, Access::administrator, Quorum::not_needed},
   });
   return routes;
 }

@@ -393,12 +393,14 @@ awaitable<Response> preview_deletion(Context& context, Request request) {
 
 std::span<const Route> policy_preview_routes() {
   static constexpr auto routes = std::to_array<Route>({
-      {"POST", "warren/policies/:vhost/:name/preview", preview_put, Access::policymaker},
+      {"POST", "warren/policies/:vhost/:name/preview", preview_put, Access::policymaker,
+       Quorum::not_needed},
       {"POST", "warren/policies/:vhost/:name/preview-deletion", preview_deletion,
-       Access::policymaker},
-      {"POST", "warren/operator-policies/:vhost/:name/preview", preview_put, Access::administrator},
+       Access::policymaker, Quorum::not_needed},
+      {"POST", "warren/operator-policies/:vhost/:name/preview", preview_put, Access::administrator,
+       Quorum::not_needed},
       {"POST", "warren/operator-policies/:vhost/:name/preview-deletion", preview_deletion,
-       Access::administrator},
+       Access::administrator, Quorum::not_needed},
   });
   return routes;
 }

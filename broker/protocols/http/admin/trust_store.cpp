@@ -39,7 +39,8 @@ boost::asio::awaitable<Response> post_trust_store_refresh(Context& context, Requ
 std::span<const Route> trust_store_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "warren/trust-store", get_trust_store, Access::administrator},
-      {"POST", "warren/trust-store/refresh", post_trust_store_refresh, Access::administrator},
+      {"POST", "warren/trust-store/refresh", post_trust_store_refresh, Access::administrator,
+       Quorum::not_needed},
   });
   return routes;
 }

@@ -236,7 +236,7 @@ std::span<const Route> vhost_routes() {
       {"GET", "vhosts/:name", get_vhosts, Access::login},
       {"POST", "vhosts/:name/deletion/protection", protect_vhost, Access::administrator},
       {"DELETE", "vhosts/:name/deletion/protection", protect_vhost, Access::administrator},
-      {"POST", "vhosts/:name/start/:node", start_vhost, Access::administrator},
+      {"POST", "vhosts/:name/start/:node", start_vhost, Access::administrator, Quorum::not_needed},
       {"PUT", "vhosts/:name", put_vhost, Access::administrator},
       {"DELETE", "vhosts/:name", delete_vhost, Access::administrator},
   });

@@ -80,7 +80,7 @@ awaitable<Response> post_recovery(Context& context, Request request) {
 std::span<const Route> forced_recovery_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "warren/recovery", get_recovery, Access::administrator},
-      {"POST", "warren/recovery", post_recovery, Access::administrator},
+      {"POST", "warren/recovery", post_recovery, Access::administrator, Quorum::not_needed},
   });
   return routes;
 }

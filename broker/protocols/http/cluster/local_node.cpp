@@ -157,11 +157,15 @@ std::span<const Route> local_node_routes() {
       {"GET", "warren/node", get_local_state, Access::login},
       {"GET", "warren/node/settings", get_local_settings, Access::administrator},
       {"GET", "warren/node/log", get_local_log, Access::administrator},
-      {"POST", "warren/node/log-level", post_log_level, Access::administrator},
-      {"POST", "warren/node/limits", post_resource_limits, Access::administrator},
-      {"POST", "warren/node/orders/:order", post_node_command, Access::administrator},
-      {"PUT", "warren/node/plugins/:name", switch_plugin, Access::administrator},
-      {"DELETE", "warren/node/plugins/:name", switch_plugin, Access::administrator},
+      {"POST", "warren/node/log-level", post_log_level, Access::administrator, Quorum::not_needed},
+      {"POST", "warren/node/limits", post_resource_limits, Access::administrator,
+       Quorum::not_needed},
+      {"POST", "warren/node/orders/:order", post_node_command, Access::administrator,
+       Quorum::not_needed},
+      {"PUT", "warren/node/plugins/:name", switch_plugin, Access::administrator,
+       Quorum::not_needed},
+      {"DELETE", "warren/node/plugins/:name", switch_plugin, Access::administrator,
+       Quorum::not_needed},
   });
   return routes;
 }

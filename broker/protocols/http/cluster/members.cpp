@@ -188,12 +188,12 @@ std::optional<Response> refuse_layout(const catalog::Snapshot* catalog) {
 std::span<const Route> member_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "warren/members", get_members, Access::login},
-      {"POST", "warren/members/join", post_join, Access::administrator},
+      {"POST", "warren/members/join", post_join, Access::administrator, Quorum::not_needed},
       {"POST", "warren/members/leave", post_leave, Access::administrator},
       {"POST", "warren/members/stay", post_leave, Access::administrator},
       {"POST", "warren/members/forget", post_forget, Access::administrator},
-      {"POST", "warren/members/drain", post_drain, Access::administrator},
-      {"POST", "warren/members/revive", post_drain, Access::administrator},
+      {"POST", "warren/members/drain", post_drain, Access::administrator, Quorum::not_needed},
+      {"POST", "warren/members/revive", post_drain, Access::administrator, Quorum::not_needed},
   });
   return routes;
 }

@@ -69,8 +69,8 @@ awaitable<Response> reset_counters(Context& context, metrics::Resettable what, R
 std::span<const Route> statistics_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "warren/message-sizes", get_message_sizes, Access::login},
-      {"DELETE", "reset", reset_statistics, Access::administrator},
-      {"DELETE", "reset/:node", reset_statistics, Access::administrator},
+      {"DELETE", "reset", reset_statistics, Access::administrator, Quorum::not_needed},
+      {"DELETE", "reset/:node", reset_statistics, Access::administrator, Quorum::not_needed},
   });
   return routes;
 }

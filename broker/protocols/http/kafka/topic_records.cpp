@@ -275,7 +275,8 @@ awaitable<Response> get_kafka_record_value(Context& context, Request request) {
 std::span<const Route> kafka_record_routes() {
   using enum Access;
   static constexpr auto routes = std::to_array<Route>({
-      {"POST", "warren/kafka/topics/:vhost/:topic/search", search_kafka_topic, vhost},
+      {"POST", "warren/kafka/topics/:vhost/:topic/search", search_kafka_topic, vhost,
+       Quorum::not_needed},
       {"GET", "warren/kafka/topics/:vhost/:topic/values/:partition/:offset", get_kafka_record_value,
        vhost},
   });

@@ -294,13 +294,15 @@ std::span<const Route> connection_routes() {
       {"GET", "connections/username/:user", get_connections, Access::login},
       {"GET", "connections/:name/sessions", get_amqp10_sessions, Access::login},
       {"GET", "vhosts/:vhost/connections", get_connections, Access::vhost},
-      {"DELETE", "connections/:name", delete_connection, Access::login},
-      {"DELETE", "connections/username/:user", delete_connections_of_user, Access::login},
-      {"POST", "warren/missed-closings", post_missed_closing, Access::login},
+      {"DELETE", "connections/:name", delete_connection, Access::login, Quorum::not_needed},
+      {"DELETE", "connections/username/:user", delete_connections_of_user, Access::login,
+       Quorum::not_needed},
+      {"POST", "warren/missed-closings", post_missed_closing, Access::login, Quorum::not_needed},
       {"GET", "stream/connections", get_connections, Access::login},
       {"GET", "stream/connections/:vhost", get_connections, Access::visible_vhost},
       {"GET", "stream/connections/:vhost/:name", get_connections, Access::any_vhost},
-      {"DELETE", "stream/connections/:vhost/:name", delete_stream_connection, Access::any_vhost},
+      {"DELETE", "stream/connections/:vhost/:name", delete_stream_connection, Access::any_vhost,
+       Quorum::not_needed},
   });
   return routes;
 }

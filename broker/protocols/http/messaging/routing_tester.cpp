@@ -202,7 +202,8 @@ awaitable<Response> post_route(Context& context, Request request) {
 
 std::span<const Route> routing_tester_routes() {
   static constexpr auto routes = std::to_array<Route>({
-      {"POST", "warren/exchanges/:vhost/:exchange/route", post_route, Access::vhost},
+      {"POST", "warren/exchanges/:vhost/:exchange/route", post_route, Access::vhost,
+       Quorum::not_needed},
   });
   return routes;
 }

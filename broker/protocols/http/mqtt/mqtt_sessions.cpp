@@ -283,7 +283,7 @@ std::span<const Route> stored_session_routes() {
       {"GET", "warren/mqtt-sessions/:vhost/:client/subscriptions", get_mqtt_subscriptions,
        Access::vhost},
       {"DELETE", "warren/mqtt-sessions/:vhost/:client/connection", disconnect_mqtt_client,
-       Access::vhost},
+       Access::vhost, Quorum::not_needed},
   });
   return routes;
 }

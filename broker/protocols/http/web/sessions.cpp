@@ -181,8 +181,8 @@ awaitable<Response> get_access(Context& context, Request request) {
 std::span<const Route> session_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "session", get_session, Access::login},
-      {"POST", "session", post_session, Access::anyone},
-      {"DELETE", "session", delete_session, Access::anyone},
+      {"POST", "session", post_session, Access::anyone, Quorum::not_needed},
+      {"DELETE", "session", delete_session, Access::anyone, Quorum::not_needed},
       {"GET", "warren/access/:vhost/:kind/:name", get_access, Access::vhost},
   });
   return routes;

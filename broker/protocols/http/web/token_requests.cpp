@@ -58,8 +58,8 @@ boost::asio::awaitable<Response> post_oauth_token(Context& context, Request requ
 }  // namespace
 
 std::span<const Route> token_request_routes() {
-  static constexpr auto routes =
-      std::to_array<Route>({{"POST", "warren/oauth-token", post_oauth_token, Access::anyone}});
+  static constexpr auto routes = std::to_array<Route>(
+      {{"POST", "warren/oauth-token", post_oauth_token, Access::anyone, Quorum::not_needed}});
   return routes;
 }
 

@@ -56,7 +56,9 @@ TEST_F(ConsumerTimeout, RecoverThatIsNotCommittedInTimeIs541) {
   take_both_in_peace(client);
   door_.run([&] { door_.hold_outcomes = true; });
   client.send(1, amqp::BasicRecover{true});
-  client.expect_end(541, "INTERNAL_ERROR - basic.recover: the cluster did not answer in time");
+  client.expect_end(541,
+                    "INTERNAL_ERROR - basic.recover: the cluster did not answer in time, so the "
+                    "outcome is unknown");
 }
 
 TEST_F(ConsumerTimeout, WhatItHeldForLessTimeItMayStillAcknowledge) {

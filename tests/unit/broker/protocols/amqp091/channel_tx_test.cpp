@@ -375,7 +375,9 @@ TEST_F(Tx, ACommitThatNobodyAnswersIs541) {
   door_.run([&] { door_.hold_outcomes = true; });
   client.publish(1, "", "d", "x");
   client.send(1, amqp::TxCommit{});
-  client.expect_end(541, "INTERNAL_ERROR - tx.commit: the cluster did not answer in time");
+  client.expect_end(
+      541,
+      "INTERNAL_ERROR - tx.commit: the cluster did not answer in time, so the outcome is unknown");
 }
 
 TEST_F(Tx, RecoverIsNoPartOfIt) {

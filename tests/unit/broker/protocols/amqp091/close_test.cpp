@@ -62,7 +62,9 @@ TEST_F(Close, OfAConnectionFailsIfAnAckWaitedBehindACallThatTimedOut) {
   door_.run([&] { door_.stall = true; });
   client.send_raw(Client::frame(1, amqp::BasicGet{0, "q", false}) +
                   Client::frame(1, amqp::BasicAck{0, true}) + Client::frame(0, connection_close_));
-  client.expect_end(541, "INTERNAL_ERROR - basic.get: the cluster did not answer in time");
+  client.expect_end(
+      541,
+      "INTERNAL_ERROR - basic.get: the cluster did not answer in time, so the outcome is unknown");
 }
 
 TEST_F(Close, FailsAfterPublishesThatGetNoConfirm) {

@@ -60,6 +60,15 @@ TEST_F(Router, AnswersUnknownPathsAndMethods) {
   EXPECT_EQ(ask("/api/queues/").status, 200u) << "a trailing slash works";
 }
 
+TEST_F(Router, RefusesChangesWithoutAQuorumButStillLists) {
+  context.apply(catalog::PutVhost{"shop"});
+  context.lacks_quorum = [] { return true; };
+  EXPECT_EQ(ask("/api/vhosts/shop", "guest", "DELETE").status, 503u);
+  EXPECT_TRUE(context.catalog()->vhost_exists("shop"));
+  EXPECT_EQ(ask("/api/vhosts/shop", "who", "DELETE").status, 401u);
+  EXPECT_EQ(ask("/api/queues").status, 200u);
+}
+
 TEST_F(Router, ListsQueuesOfAVhostOrOne) {
   inspect::Queue hello{.vhost = "/", .name = "hello", .durable = true};
   hello.counted = true;
