@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "broker/config/host_name.h"
 #include "broker/config/pod_name.h"
@@ -16,8 +18,16 @@ namespace {
 
 constexpr std::string_view backend_key = "cluster_formation.peer_discovery_backend";
 
-// The first pod bootstraps the cluster alone, so that pods which start one by one need not wait for
-// the next. It contacts the others first, because it may have lost its disk.
+// With a known size, all pods are initial nodes, so one that has lost its disk cannot bootstrap a
+// second cluster. Otherwise, or if the seed node is none of them, that node is the only one.
+std::vector<std::string> initial_pods(const Discovery& how, const std::optional<PodName>& pod) {
+  std::vector<std::string> names;
+  for (std::uint64_t i = 0; pod && i < std::max<std::uint64_t>(how.size_hint, 1); ++i)
+    names.push_back(pod->user + pod->host(how.first_ordinal + i));
+  if (how.seed_node.empty() || std::ranges::count(names, how.seed_node) != 0) return names;
+  return {how.seed_node};
+}
+
 std::string plan_pods(Settings& s) {
   const std::uint16_t port = s.cluster_listener.port;
   const Discovery& how = s.discovery;
@@ -28,13 +38,12 @@ std::string plan_pods(Settings& s) {
         "bootstraps the cluster. Set RABBITMQ_NODENAME=rabbit@POD-0.SERVICE, or list the initial "
         "nodes in cluster_formation.classic_config.nodes",
         s.node_name);
-  if (s.nodes.empty()) {
-    const std::string first =
-        how.seed_node.empty() ? pod->user + pod->host(how.first_ordinal) : how.seed_node;
-    const auto initial_node = parse_node(fmt::format("{}:{}", first, port));
-    if (!initial_node) return "k8s needs a seed_node as name@host, not " + first;
-    s.nodes[1] = *initial_node;
-  }
+  if (s.nodes.empty())
+    for (const std::string& name : initial_pods(how, pod)) {
+      const auto initial_node = parse_node(fmt::format("{}:{}", name, port));
+      if (!initial_node) return "k8s needs a seed_node as name@host, not " + name;
+      s.nodes.emplace(s.nodes.size() + 1, *initial_node);
+    }
   if (!pod) return {};
   if (pod->domain.size() > 1) s.seeds.push_back({pod->domain.substr(1), port});
   for (std::uint64_t i = 0; i < std::max<std::uint64_t>(how.size_hint, 3); ++i)

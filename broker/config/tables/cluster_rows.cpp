@@ -122,10 +122,9 @@ Rows formation_rows() {
   return {
       {"cluster_formation.peer_discovery_backend", Unit::choice, Assign(assign_backend),
        "How the nodes of a new cluster find each other. With classic_config, they are listed in "
-       "cluster_formation.classic_config.nodes. With k8s, the first pod of a StatefulSet "
-       "bootstraps the cluster and the others join. With dns, they are found through a DNS name, "
-       "and their number is cluster_formation.target_cluster_size_hint. AWS, Consul and etcd are "
-       "not supported",
+       "cluster_formation.classic_config.nodes. With k8s, they are the pods of a StatefulSet. "
+       "With dns, they are found through a DNS name. For both, their number is "
+       "cluster_formation.target_cluster_size_hint. AWS, Consul and etcd are not supported",
        0, any, "classic_config|k8s|dns", "classic_config"},
       {"cluster_formation.classic_config.nodes.$n", Unit::text, Assign(assign_node),
        "One of the initial nodes, which bootstrap the cluster, as name@host or name@host:port with "
@@ -148,8 +147,8 @@ Rows formation_rows() {
       {"cluster_formation.target_cluster_size_hint", Unit::none,
        discovery_number(&Discovery::size_hint, 1000),
        "The expected number of nodes. If it is above 1, a node that knows no other nodes refuses "
-       "to start. With the k8s backend, this many pods (at least 3) are contacted before a cluster "
-       "is bootstrapped. With the dns backend, this many nodes must agree to bootstrap it",
+       "to start. With the k8s and dns backends, this many empty nodes must agree to bootstrap a "
+       "cluster",
        0, any, "", ""},
       {"cluster.join", Unit::text, Assign(assign_seeds),
        "Members of an existing cluster, as host or host:port, separated by commas. A node with an "

@@ -43,8 +43,8 @@ def test_the_startup_probe_waits_for_all_members_but_not_for_one_that_is_down(po
     first, second, third = pods
     for pod in (first, second):
         pod.create(*SETTINGS)
-    second.ready()
-    assert (probe(second), older_probe(second)) == (503, "false\n")
+    second.says(f"no answer from {third.name}")
+    assert (probe(first), probe(second), older_probe(second)) == (503, 503, "false\n")
     third.create(*SETTINGS).ready()
     wait_until(lambda: all(probe(pod) == 200 for pod in pods), 60)
     first.at_rest(3)
@@ -55,6 +55,20 @@ def test_the_startup_probe_waits_for_all_members_but_not_for_one_that_is_down(po
     second.ready()
     said = second.ctl("has_reached_target_cluster_size", code=UNAVAILABLE)
     assert "2 of 3 nodes are running" in said
+
+
+def test_a_first_pod_on_a_new_volume_waits_for_the_others_and_joins_them(pods):
+    first, second, third = (pod.create(*SETTINGS) for pod in pods)
+    first.ready().fill()
+    first.at_rest(3)
+    for pod in pods:
+        pod.delete()
+    first.wipe().data.with_suffix(".log").unlink()
+    first.create().says(f"no answer from {second.name}")
+    assert probe(first) == 503
+    second.create()
+    third.create()
+    assert first.ready().has_all() and "bootstrapping cluster" not in first.log()
 
 
 def test_the_pre_stop_hook_does_not_wait_on_a_node_that_cannot_join(pods, tmp_path):

@@ -194,7 +194,7 @@ def test_pods_form_a_cluster_and_an_emptied_founder_rejoins_it(tmp_path: pathlib
         wait_until(lambda: len(request_json(nodes)) == 3)
 
     with pod(1), pod(2):
-        wait_for_line(tmp_path / "1.log", "no cluster member answers")
+        wait_for_line(tmp_path / "1.log", "no answer from rabbit@mq-0.nodes")
         with pod(0):
             for i in range(3):
                 await_all(i)

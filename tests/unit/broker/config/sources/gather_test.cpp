@@ -266,6 +266,26 @@ TEST_F(RabbitmqFiles, TheFirstPodBootstrapsAndEachContactsTheOthers) {
   EXPECT_THAT(by_name.seeds, ElementsAre(Endpoint{"mq", 25672}));
 }
 
+TEST_F(RabbitmqFiles, AllPodsOfAKnownNumberAreInitialNodes) {
+  const auto initial_nodes = [&](const std::string& more) {
+    const Settings s = good(
+        "cluster_formation.peer_discovery_backend = k8s\n"
+        "cluster_formation.target_cluster_size_hint = 2\n" +
+            more,
+        {{"RABBITMQ_NODENAME", "rabbit@mq-1.nodes"}});
+    std::vector<std::string> names;
+    for (const auto& [number, node] : s.nodes)
+      names.push_back(node.name);
+    return names;
+  };
+  EXPECT_THAT(initial_nodes(""), ElementsAre("rabbit@mq-0.nodes", "rabbit@mq-1.nodes"));
+  EXPECT_THAT(initial_nodes("cluster_formation.k8s.ordinal_start = 1"),
+              ElementsAre("rabbit@mq-1.nodes", "rabbit@mq-2.nodes"));
+  EXPECT_EQ(initial_nodes("cluster_formation.k8s.seed_node = rabbit@mq-1.nodes").size(), 2u);
+  EXPECT_THAT(initial_nodes("cluster_formation.k8s.seed_node = rabbit@old"),
+              ElementsAre("rabbit@old"));
+}
+
 TEST_F(RabbitmqFiles, DnsBootstrapsByVoteOnlyWithoutInitialNodesOrSeeds) {
   const std::string dns =
       "cluster_formation.peer_discovery_backend = dns\ncluster_formation.dns.hostname = mq\n"
