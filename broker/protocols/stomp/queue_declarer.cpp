@@ -19,7 +19,8 @@ bool QueueDeclarer::needs_declare(const Destination& destination) {
 
 Checked<void> QueueDeclarer::declare(const Head& head, Destination::Kind kind,
                                      const std::optional<std::string>& name,
-                                     const service::Topology::Declared& then) {
+                                     const service::Topology::Declared& then,
+                                     std::string_view selector) {
   Checked<QueueOptions> options = queue_options(head, kind);
   if (!options) return std::unexpected(options.error());
   service::QueueDeclaration declaration{.name = name.value_or(""),
@@ -28,6 +29,7 @@ Checked<void> QueueDeclarer::declare(const Head& head, Destination::Kind kind,
                                         .auto_delete = options->auto_delete,
                                         .arguments = std::move(options->arguments),
                                         .wants_counts = false};
+  if (!selector.empty()) declaration.arguments.add(durable_selector_argument, selector);
   if (!name) declaration.name_prefix = subscription_queue_prefix;
   return checked(channel_.topology().declare_queue(
       declaration, [this, then](const service::DeclaredQueue& queue) {

@@ -13,6 +13,9 @@
 
 namespace warren::stomp {
 
+// The selector with which a durable subscription was created.
+inline constexpr char durable_selector_argument[] = "x-stomp-selector";
+
 class QueueDeclarer {
  public:
   QueueDeclarer(ConnectionContext& context, service::Channel& channel)
@@ -20,10 +23,11 @@ class QueueDeclarer {
 
   // True for a /queue destination that this connection has not declared, or that was deleted since.
   bool needs_declare(const Destination& destination);
-  // Without a name, the service generates one, and deletes the queue unless it calls `then`.
+  // A new queue records a `selector` that is not empty. Without a name, the service generates one,
+  // and deletes the queue unless it calls `then`.
   Checked<void> declare(const Head& head, Destination::Kind kind,
                         const std::optional<std::string>& name,
-                        const service::Topology::Declared& then);
+                        const service::Topology::Declared& then, std::string_view selector = {});
 
  private:
   void remember(const std::string& name);

@@ -67,7 +67,8 @@ Checked<void> Subscriptions::subscribe(const Head& head) {
   if (!queue) return std::unexpected(queue.error());
   if (!destination.is_queue() || declarer_.needs_declare(destination))
     return declarer_.declare(head, destination.kind, *queue,
-                             std::bind_front(&Subscriptions::on_declared, this));
+                             std::bind_front(&Subscriptions::on_declared, this),
+                             request_.durable_selector.value_or(""));
   consume(destination.key);
   return {};
 }
@@ -97,22 +98,41 @@ Checked<void> Subscriptions::read_options(const Head& head) {
 
 Checked<void> Subscriptions::read_selector(const Head& head) {
   const std::string_view text = trimmed(head.find("selector").value_or(""));
+  const bool is_named = request_.destination.is_queue() || head.find("x-queue-name");
+  if (!is_named && is_durable_subscription(head)) request_.durable_selector.emplace(text);
   if (text.empty()) return {};
   Result<selector::Expression> expression = selector::Expression::parse(text);
   if (!expression) return reject("Invalid selector", expression.error().text);
-  if (request_.destination.is_queue() || head.find("x-queue-name"))
+  if (is_named)
     request_.consumer.arguments.add("x-filter", text);
   else
     request_.subscription.discard_unless = *std::move(expression);
   return {};
 }
 
+// Clients can share a durable subscription, and none may discard what another one wants.
+Result<void> Subscriptions::compare_selector(const catalog::QueueInfo& queue) {
+  const std::string wanted = request_.durable_selector.value_or("");
+  const catalog::Argument* own = catalog::find_argument(queue.arguments, durable_selector_argument);
+  if (own != nullptr && own->value != wanted)
+    return fail(ReplyCode::precondition_failed,
+                fmt::format("this durable subscription has another selector. Use another id, "
+                            "delete the queue '{}', or subscribe with: {}",
+                            queue.name, own->value));
+  if (own == nullptr && !wanted.empty()) {
+    request_.subscription.discard_unless = {};
+    request_.consumer.arguments.add("x-filter", wanted);
+  }
+  return {};
+}
+
 void Subscriptions::on_declared(const service::DeclaredQueue& queue) {
   const Destination& destination = request_.destination;
   if (destination.is_queue()) return consume(queue.name);
-  if (const catalog::QueueInfo* info = context_.find_queue(queue.name);
-      info != nullptr && queue.created)
-    request_.created = info->id;
+  const catalog::QueueInfo* info = context_.find_queue(queue.name);
+  if (info != nullptr && queue.created) request_.created = info->id;
+  if (info != nullptr && request_.durable_selector)
+    if (const Result<void> same = compare_selector(*info); !same) return fail_on_error(same);
   fail_on_error(channel_.topology().bind({.source = destination.exchange,
                                           .destination = queue.name,
                                           .routing_key = destination.key,

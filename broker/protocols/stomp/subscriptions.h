@@ -39,12 +39,14 @@ class Subscriptions {
     Destination destination;
     Subscription subscription;
     service::Subscription consumer;
+    std::optional<std::string> durable_selector;  // set for a durable subscription's own queue
     QueueId created;
     bool completes_frame = true;
   };
 
   Checked<void> read_options(const Head& head);
   Checked<void> read_selector(const Head& head);
+  Result<void> compare_selector(const catalog::QueueInfo& queue);
   void on_declared(const service::DeclaredQueue& queue);
   void consume(const std::string& queue);
   void fail_on_error(const Result<void>& result);

@@ -125,3 +125,30 @@ def test_a_selector_removes_other_messages_from_a_topics_queue(api, peer, name, 
     wait_until(lambda: api.get(f"queues/%2F/{queue}")["messages"] == 0)
     sender.call("SEND", b"match", destination=topic, wanted="yes")
     assert client.bodies(1) == [b"match"]
+
+
+def durable_subscription(name, **more):
+    return {"destination": f"/topic/{name}", "id": "shared", "durable": "true",
+            "auto_delete": "false", **more}
+
+
+@pytest.mark.parametrize("other", [{"selector": "colour = 'blue'"}, {}])
+def test_a_durable_subscription_refuses_another_selector(peer, name, other):
+    first, second, third = peer(), peer(2), peer(3)
+    red = durable_subscription(name, selector="colour = 'red'")
+    first.call("SUBSCRIBE", **red)
+    second.write("SUBSCRIBE", **durable_subscription(name, **other))
+    assert b"colour = 'red'" in second.expect("ERROR").body
+    third.call("SUBSCRIBE", **red)
+
+
+def test_a_selector_discards_nothing_from_a_durable_subscription_without_one(peer, name):
+    everything, red = peer(), peer(2)
+    everything.call("SUBSCRIBE", **durable_subscription(name))
+    everything.call("UNSUBSCRIBE", id="shared")
+    red.call("SUBSCRIBE", **durable_subscription(name, selector="colour = 'red'"))
+    for colour in ("blue", "red"):
+        everything.call("SEND", colour.encode(), destination=f"/topic/{name}", colour=colour)
+    assert red.bodies(1) == [b"red"]
+    everything.call("SUBSCRIBE", **durable_subscription(name))
+    assert everything.bodies(1) == [b"blue"]
