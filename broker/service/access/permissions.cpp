@@ -86,6 +86,7 @@ std::uint64_t Permissions::version(const catalog::Snapshot& catalog) {
 
 bool Permissions::allowed(const catalog::Snapshot& catalog, Access access, Resource resource,
                           std::string_view name) {
+  const std::string_view plain = name;
   fmt::memory_buffer extended;
   if (const std::string_view suffix = auth::permission_suffix(resource, name); !suffix.empty()) {
     extended.append(name);
@@ -96,7 +97,12 @@ bool Permissions::allowed(const catalog::Snapshot& catalog, Access access, Resou
     return is_allowed_externally(catalog,
                                  {vhost_, auth::resource_for_authorizer(resource), access, name});
   refresh(catalog);
-  return matches_pattern(access, name);
+  if (!matches_pattern(access, name)) return false;
+  if (name.size() == plain.size() || matches_pattern(access, plain)) return true;
+  // A pattern such as "kafka" matches the words of every suffix. One that means the suffix needs
+  // its colon.
+  extended[plain.size()] = '_';
+  return !matches_pattern(access, name);
 }
 
 bool Permissions::is_allowed_externally(const catalog::Snapshot& catalog,

@@ -64,6 +64,20 @@ TEST_F(PermissionsTest, APrefixCoversGroupsAndTransactionalIds) {
   EXPECT_FALSE(may(Access::read, Resource::kafka_group, "team-b.g"));
 }
 
+TEST_F(PermissionsTest, APatternThatMatchesASuffixByChanceGrantsNothing) {
+  for (const char* pattern :
+       {"kafka", ".*transaction.*", "-group$", "^(?!billing$)", "^billing."}) {
+    permit("", "", pattern);
+    EXPECT_FALSE(may(Access::read, Resource::kafka_group, "billing")) << pattern;
+    EXPECT_FALSE(may(Access::read, Resource::transactional_id, "billing")) << pattern;
+  }
+  for (const char* pattern : {":kafka-", "^billing:", "bill", "^(?!orders$)"}) {
+    permit("", "", pattern);
+    EXPECT_TRUE(may(Access::read, Resource::kafka_group, "billing")) << pattern;
+    EXPECT_TRUE(may(Access::read, Resource::transactional_id, "billing")) << pattern;
+  }
+}
+
 TEST_F(PermissionsTest, TheVersionChangesOnlyWithPermissionsThatTheClientUses) {
   permit(".*", ".*", ".*");
   std::uint64_t last = permissions_.version(*catalog_.snapshot());
