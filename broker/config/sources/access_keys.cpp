@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstddef>
 #include <span>
 #include <string>
@@ -114,7 +115,21 @@ std::string meant_rabbitmq_variable(std::string_view rest) {
   return nearest_variable(rest);
 }
 
-std::string meant_variable(const std::string& name) {
+// A whole file of restrictions would be missed.
+std::string meant_file_variable(const std::string& name) {
+  // The last one is Bitnami's name.
+  if (name == "WARREN_CONFIG" || name.starts_with("RABBITMQ_CONFIG_FILE") ||
+      name == "RABBITMQ_CONF_FILE")
+    return {};
+  if (is_slip_of(name, "WARREN_CONFIG") || name == "WARREN_CONFIG_FILE") return "WARREN_CONFIG";
+  return is_slip_of(name, "RABBITMQ_CONFIG_FILE") ? "RABBITMQ_CONFIG_FILE" : "";
+}
+
+std::string meant_variable(std::string name) {
+  for (char& letter : name)
+    letter = letter == '.' || letter == '-'
+                 ? '_'
+                 : static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
   const std::size_t end = name.find('_');
   if (end == std::string::npos) return {};
   const std::string_view prefix = std::string_view(name).substr(0, end);
@@ -150,7 +165,8 @@ bool resembles_access_key(const UnknownKey& unknown, std::string_view value) {
 void refuse_misspelt_access_variables(const Entries& variables, const Entries& settings,
                                       Report& report) {
   for (const Entry& variable : variables) {
-    const std::string meant = meant_variable(variable.key);
+    const std::string file = meant_file_variable(variable.key);
+    const std::string meant = file.empty() ? meant_variable(variable.key) : file;
     if (meant.empty() || restricts_nothing(variable)) continue;
     const auto is_meant = [&](const Entry& one) {
       return one.key == meant || one.key == meant + "_FILE";
@@ -158,7 +174,9 @@ void refuse_misspelt_access_variables(const Entries& variables, const Entries& s
     const auto refers_to_it = [&](const Entry& one) {
       return one.value.contains(fmt::format("$({})", variable.key));
     };
-    if (std::ranges::any_of(variables, is_meant) || std::ranges::any_of(settings, refers_to_it))
+    // The image sets the variable for its own file.
+    if ((file.empty() && std::ranges::any_of(variables, is_meant)) ||
+        std::ranges::any_of(settings, refers_to_it))
       continue;
     report.problems.push_back(
         fmt::format("{}{} is refused: it is not a setting, and {}. The nearest variable is {}. "

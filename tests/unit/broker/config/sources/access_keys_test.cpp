@@ -46,6 +46,11 @@ TEST(AccessKeys, AnAbbreviatedOrMisplacedVariableIsRefusedWithTheRightOne) {
            {"RABBITMQ_NODE_IP", "127.0.0.1", "RABBITMQ_NODE_IP_ADDRESS"},
            {"WARREN_NODE_IP_ADDRESS", "127.0.0.1", "RABBITMQ_NODE_IP_ADDRESS"},
            {"RABBITMQ_LOOPBACK_USERS", "guest", "WARREN_LOOPBACK_USERS"},
+           {"warren_mqtt_allow_anonymous", "false", "WARREN_MQTT_ALLOW_ANONYMOUS"},
+           {"WARREN.MQTT.ALLOW-ANONYMOUS", "false", "WARREN_MQTT_ALLOW_ANONYMOUS"},
+           {"WARREN_CONFG", "/etc/strict.conf", "WARREN_CONFIG"},
+           {"WARREN_CONFIG_FILE", "/etc/strict.conf", "WARREN_CONFIG"},
+           {"RABBITMQ_CONFIG_FLIE", "/etc/strict.conf", "RABBITMQ_CONFIG_FILE"},
            {"WARREN_LOOPBACK_USER", "guest", "WARREN_LOOPBACK_USERS"}})
     EXPECT_THAT(read_settings({.environment = {{name, value}}}).problems(),
                 testing::AllOf(testing::StartsWith("environment " + name + " is refused"),
@@ -54,9 +59,10 @@ TEST(AccessKeys, AnAbbreviatedOrMisplacedVariableIsRefusedWithTheRightOne) {
 
 TEST(AccessKeys, TheAddressesOfPodsAndServicesAreNotRefused) {
   for (const char* name :
-       {"RABBITMQ_HOST", "RABBITMQ_IP", "RABBITMQ_MANAGEMENT_HOST", "RABBITMQ_MANAGEMENT_BIND_IP",
-        "RABBITMQ_PORT_5672_TCP_ADDR", "MY_POD_IP", "NODE_IP", "WARREN_POD_IP", "WARREN_CLUSTER_IP",
-        "WARREN_KAFKA_ADDRESS", "WARREN_MANAGEMENT_SERVICE_HOST", "WARREN_PORT_5672_TCP_ADDR",
+       {"RABBITMQ_CONF_FILE", "RABBITMQ_HOST", "RABBITMQ_IP", "RABBITMQ_MANAGEMENT_HOST",
+        "RABBITMQ_MANAGEMENT_BIND_IP", "RABBITMQ_PORT_5672_TCP_ADDR", "MY_POD_IP", "NODE_IP",
+        "WARREN_POD_IP", "WARREN_CLUSTER_IP", "WARREN_KAFKA_ADDRESS",
+        "WARREN_MANAGEMENT_SERVICE_HOST", "WARREN_PORT_5672_TCP_ADDR",
         "WARREN_MGMT_PORT_15672_TCP_ADDR"})
     EXPECT_EQ(read_settings({.environment = {{name, "10.0.0.1"}}}).problems(), "") << name;
 }
