@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "broker/base/secrets.h"
 #include "broker/base/utf8.h"
 #include "broker/config/sources/access_keys.h"
 #include "broker/config/table.h"
@@ -114,7 +115,7 @@ bool follow(const Rule& rule, const Entry& entry, Report& report) {
   }
   const bool is_refused = rule.treatment == Treatment::refused;
   // Show the value only if the rule depends on it, because it may be a password.
-  const std::string value = rule.holding.empty() ? "" : " = " + entry.value;
+  const std::string value = rule.holding.empty() ? "" : " = " + without_uri_secrets(entry.value);
   std::string text = fmt::format("{}{} is {}: {}", entry.place, as_utf8(entry.key + value),
                                  is_refused ? "refused" : "ignored", rule.reason);
   if (unknown) {

@@ -57,6 +57,13 @@ TEST(AccessKeys, AnAbbreviatedOrMisplacedVariableIsRefusedWithTheRightOne) {
                                testing::HasSubstr("The nearest variable is " + meant + ".")));
 }
 
+TEST(AccessKeys, ARefusedValueIsShownWithoutItsPassword) {
+  const std::string line = "definitions.https.url = https://anna:s3cret@example.com/all.json";
+  EXPECT_THAT(read_settings({.files = {{"rabbitmq.conf", line}}}).problems(),
+              testing::AllOf(testing::HasSubstr("definitions.https.url"),
+                             testing::Not(testing::HasSubstr("s3cret"))));
+}
+
 TEST(AccessKeys, TheAddressesOfPodsAndServicesAreNotRefused) {
   for (const char* name :
        {"RABBITMQ_CONF_FILE", "RABBITMQ_HOST", "RABBITMQ_IP", "RABBITMQ_MANAGEMENT_HOST",
