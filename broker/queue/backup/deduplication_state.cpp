@@ -88,6 +88,8 @@ bool merge_deduplication_slice(QueueRecord& queue, log::SequencedProducers& sequ
     queue.prepared->merge_committed(std::move(saved), shift);
   } else if (queue.settings->duplicates.keys > 0) {
     queue.duplicates.edit().merge(saved, shift, queue.settings->duplicates);
+  } else if (queue.settings->duplicates.keys_end_with_messages) {
+    return saved.size() == 0;  // the operator must learn that these keys are not remembered
   }
   return true;
 }

@@ -15,7 +15,7 @@ from mqtt_cluster import MqttCluster
 from mqtt_peer import Peer, Will
 from port_blocks import module_ports
 from queue_helpers import drain
-from warren_cluster import CTL, wait_until
+from warren_cluster import CTL, HTTP_OFFSET, wait_until
 
 SOURCE_PORT, TARGET_PORT = module_ports(), module_ports() + 3
 DAY_S = 86_400
@@ -111,6 +111,22 @@ def test_sessions_wills_and_deduplication_return(source: MqttCluster, target: Mq
         assert wait_until(lambda: drain(channel, "wills")) == [b"lost"]
     with channel_of(source) as channel:
         assert drain(channel, "wills") == [], "that client has disconnected normally since"
+
+
+def test_keys_that_an_existing_queue_cannot_remember_are_reported(
+        source: MqttCluster, tmp_path: pathlib.Path) -> None:
+    with channel_of(source) as channel:
+        channel.queue_declare("pay", durable=True,
+                              arguments={"x-message-deduplication": True, "x-cache-size": 100})
+        publish(channel, "pay", b"once", {"x-deduplication-header": "k"})
+        assert drain(channel, "pay") == [b"once"]
+        ctl(source, "backup", tmp_path)
+        channel.queue_delete("pay")
+        channel.queue_declare("pay", durable=True, arguments={"x-message-deduplication": True})
+    done = subprocess.run([CTL, "--port", str(SOURCE_PORT + HTTP_OFFSET), "restore", tmp_path,
+                           "--vhost", "/", "--queue", "pay"],
+                          capture_output=True, text=True, timeout=120, check=False)
+    assert done.returncode == 65 and "without x-cache-size" in done.stdout + done.stderr
 
 
 def test_messages_that_fall_due_or_die_meanwhile_return_once_and_in_order(

@@ -120,7 +120,8 @@ Checked<std::vector<std::string>> restore_saved_state(const Options& options, co
   if (!refused) return std::unexpected(refused.error());
   if (*refused > 0)
     clauses.push_back(fmt::format(
-        "the cluster refused the state of {} sessions or offsets, probably because it has too many",
+        "the cluster refused the state of {} sessions or offsets, probably because it has too "
+        "many, or deduplication keys, because their queue exists without x-cache-size",
         *refused));
   return clauses;
 }
