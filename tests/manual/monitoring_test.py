@@ -56,9 +56,9 @@ def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
     page = (ROOT / "docs/monitor/troubleshooting.md").read_text()
     assert kinds
     assert set(re.findall(r"^### ([a-z_]+)$", page, re.M)) == kinds
-    suites = ("cluster/diagnosis", "cluster/kubernetes", "cluster/sick_node", "cluster/storage",
-              "interop/audit", "interop/controls", "interop/federation", "interop/kafka",
-              "interop/stream_protocol", "interop/tls")
+    suites = ("cluster/diagnosis", "cluster/failover", "cluster/kubernetes", "cluster/sick_node",
+              "cluster/storage", "interop/audit", "interop/controls", "interop/federation",
+              "interop/kafka", "interop/stream_protocol", "interop/tls")
     tests = "".join(file.read_text() for suite in suites
                     for file in (ROOT / "tests" / suite).glob("*_test.py"))
     assert {kind for kind in kinds if f'"{kind}"' not in tests} == set()

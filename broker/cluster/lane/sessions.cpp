@@ -32,36 +32,6 @@ bool may_refuse(const queue_group::AnyQuery& query) {
   return is_one_of.operator()<Consume, Get, Count, Browse, Scan, Offsets, PartQuery>();
 }
 
-// Logs one line for all queues that still exist in `catalog`.
-void log_ended_queues(const catalog::Snapshot& catalog, std::vector<QueueId> queues,
-                      const std::string& reason) {
-  std::erase_if(queues, [&](QueueId id) { return catalog.queue(id) == nullptr; });
-  if (queues.empty()) return;
-  const catalog::QueueInfo& first = *catalog.queue(queues.front());
-  runtime::log_warning(
-      "deleting transient queue '{}' in vhost '{}'{}, which would lack confirmed messages: {}. "
-      "Use durable queues for messages that must survive the failure of a node",
-      first.name, first.vhost,
-      queues.size() > 1 ? fmt::format(" and {} more", queues.size() - 1) : "", reason);
-}
-
-// Every node logs this, because the queues' own node may catch up without ever seeing the marks.
-void log_ended_holders(const catalog::Snapshot& before, const catalog::Snapshot& after) {
-  before.for_each_node([&](const catalog::NodeInfo& node) {
-    const catalog::NodeInfo* now = after.node(node.id);
-    if (node.dead || (now != nullptr && !now->dead && now->incarnation == node.incarnation)) return;
-    std::vector<QueueId> queues;
-    for (const catalog::ParameterInfo* parameter : before.parameters().all())
-      if (const auto mark = catalog::held_mark_of(*parameter); mark && mark->holder == node.id)
-        queues.insert(queues.end(), mark->queues.begin(), mark->queues.end());
-    std::erase_if(queues, [&](QueueId id) { return after.queue(id) != nullptr; });
-    log_ended_queues(before, std::move(queues),
-                     fmt::format("node {} held them while it could not reach their node, and has "
-                                 "stopped or was declared dead",
-                                 node.name));
-  });
-}
-
 }  // namespace
 
 Sessions::Sessions(const LaneConfig& config, Leaders leaders, Parts parts)
@@ -97,8 +67,44 @@ void Sessions::end() {
   catalog_link_.reset();
 }
 
+// Logs one line for all queues that exist in the present catalog.
+void Sessions::note_ended_queues(std::vector<QueueId> queues, const std::string& reason) {
+  constexpr std::size_t max_remembered = 100;
+  const catalog::Snapshot& catalog = *leaders_.catalog;
+  std::erase_if(queues, [&](QueueId id) { return catalog.queue(id) == nullptr; });
+  if (queues.empty()) return;
+  for (const QueueId id : queues) {
+    if (ended_queues_.size() == max_remembered) ended_queues_.pop_front();
+    ended_queues_.push_back({catalog.queue(id)->vhost, catalog.queue(id)->name, clock_.now()});
+  }
+  const catalog::QueueInfo& first = *catalog.queue(queues.front());
+  runtime::log_warning(
+      "deleting transient queue '{}' in vhost '{}'{}, which would lack confirmed messages: {}. "
+      "Use durable queues for messages that must survive the failure of a node",
+      first.name, first.vhost,
+      queues.size() > 1 ? fmt::format(" and {} more", queues.size() - 1) : "", reason);
+}
+
+// Every node logs this, because the queues' own node may catch up without ever seeing the marks.
+void Sessions::note_ended_holders(const catalog::Snapshot& after) {
+  const catalog::Snapshot& before = *leaders_.catalog;
+  before.for_each_node([&](const catalog::NodeInfo& node) {
+    const catalog::NodeInfo* now = after.node(node.id);
+    if (node.dead || (now != nullptr && !now->dead && now->incarnation == node.incarnation)) return;
+    std::vector<QueueId> queues;
+    for (const catalog::ParameterInfo* parameter : before.parameters().all())
+      if (const auto mark = catalog::held_mark_of(*parameter); mark && mark->holder == node.id)
+        queues.insert(queues.end(), mark->queues.begin(), mark->queues.end());
+    std::erase_if(queues, [&](QueueId id) { return after.queue(id) != nullptr; });
+    note_ended_queues(std::move(queues),
+                      fmt::format("node {} held them while it could not reach their node, and has "
+                                  "stopped or was declared dead",
+                                  node.name));
+  });
+}
+
 void Sessions::set_catalog(std::shared_ptr<const catalog::Snapshot> catalog) {
-  if (session_id_ && config_.has(catalog_group_id)) log_ended_holders(*leaders_.catalog, *catalog);
+  if (session_id_ && config_.has(catalog_group_id)) note_ended_holders(*catalog);
   leaders_.catalog = std::move(catalog);
   for (auto& [group, link] : links_)
     follow_catalog(group, link);
@@ -144,14 +150,14 @@ void Sessions::record_held(GroupId group, QueueLink& link, BootTime now) {
   for (const auto& [queue, cause] : work.losses)
     (cause == Cause::overflow ? overflowed : refused).push_back(queue);
   const std::string host = node_status_.name_of(node_of_local(group));
-  log_ended_queues(*leaders_.catalog, std::move(overflowed),
-                   fmt::format("node {} is unreachable, and this node holds at most {} MiB for "
-                               "unreachable nodes",
-                               host, config_.session.held_bytes >> 20));
-  log_ended_queues(*leaders_.catalog, std::move(refused),
-                   fmt::format("they were held while node {} was unreachable, and were refused "
-                               "when it returned, as by a full queue with reject-publish",
-                               host));
+  note_ended_queues(std::move(overflowed),
+                    fmt::format("node {} is unreachable, and this node holds at most {} MiB for "
+                                "unreachable nodes",
+                                host, config_.session.held_bytes >> 20));
+  note_ended_queues(std::move(refused),
+                    fmt::format("they were held while node {} was unreachable, and were refused "
+                                "when it returned, as by a full queue with reject-publish",
+                                host));
 }
 
 queue_group::QueueSession* Sessions::session(GroupId group) {

@@ -3,10 +3,13 @@
 // each call.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "broker/catalog_group/catalog_session.h"
 #include "broker/catalog_group/postponed_declares.h"
@@ -29,6 +32,12 @@ struct GroupCommands {
   std::size_t bytes = 0;  // bytes that the sink counts as in transit
 };
 
+// A transient queue that was deleted, because it would have lacked confirmed messages.
+struct EndedQueue {
+  std::string vhost, name;
+  BootTime at{};
+};
+
 class Sessions {
  public:
   // The parts must outlive the Sessions.
@@ -45,6 +54,7 @@ class Sessions {
   void end();  // answers all pending requests
   void set_catalog(std::shared_ptr<const catalog::Snapshot> catalog);
   const Leaders& leaders() const { return leaders_; }
+  const std::deque<EndedQueue>& ended_queues() const { return ended_queues_; }  // the latest few
 
   // These forward to QueueSession. Between two incarnations of the node, each request fails.
   bool take(GroupCommands commands);  // false: publishers must wait
@@ -106,6 +116,8 @@ class Sessions {
   void follow_catalog(GroupId group, QueueLink& link) const;
   void leave_replaced_leader(GroupId group, QueueLink& link, BootTime now) const;
   void record_held(GroupId group, QueueLink& link, BootTime now);
+  void note_ended_holders(const catalog::Snapshot& after);
+  void note_ended_queues(std::vector<QueueId> queues, const std::string& reason);
   bool has_failed(GroupId group) const;
   void refuse_publishes(GroupCommands& given);
   bool turn_catalog(BootTime now);
@@ -121,6 +133,7 @@ class Sessions {
   std::map<GroupId, QueueLink> links_;
   std::unique_ptr<CatalogLink> catalog_link_;
   catalog_group::PostponedDeclares postponed_;
+  std::deque<EndedQueue> ended_queues_;
   // No session connects to a queue group until the expired lease is renewed or the wait ends.
   BootTime expired_lease_{}, lease_wait_ends_{};
 };

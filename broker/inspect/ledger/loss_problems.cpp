@@ -11,7 +11,8 @@ namespace warren::inspect {
 namespace {
 
 constexpr auto loss_names = std::to_array<std::string_view>(
-    {"dead_letters_lost", "dead_letters_waiting", "messages_damaged", "slow_subscriber"});
+    {"dead_letters_lost", "dead_letters_waiting", "messages_damaged", "slow_subscriber",
+     "transient_queue_ended"});
 static_assert(loss_names.size() == std::to_underlying(LossKind::count));
 
 struct CauseAndRemedy {
@@ -71,6 +72,11 @@ Problem problem_of_loss(const QueueLoss& loss) {
     return problem("has recently lost " + counted("message"),
                    {"the store no longer has their bodies",
                     "Look for reports of damage in the nodes' logs, and check their disks."});
+  if (loss.kind == LossKind::transient_queue_ended)
+    return problem("was recently deleted with its messages",
+                   {"its node was unreachable, and the confirmed messages for it could not be kept",
+                    "The log has the cause. Use a durable queue for messages that must survive "
+                    "the failure of a node."});
   return problem(
       "has recently dropped " + counted("QoS 0 message"),
       {"its MQTT client reads too slowly",

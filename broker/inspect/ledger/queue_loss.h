@@ -13,7 +13,8 @@ enum class LossKind : std::uint8_t {
   dead_letters_lost,
   dead_letters_waiting,
   messages_damaged,
-  slow_subscriber,  // the broker's own length limit on the QoS 0 queue of an MQTT client
+  slow_subscriber,        // the broker's own length limit on the QoS 0 queue of an MQTT client
+  transient_queue_ended,  // the number of its messages is not known
   count
 };
 

@@ -2,6 +2,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/inspect/ledger/ledger_row.h"
@@ -68,6 +69,9 @@ void add_ended_messages(Page& page, const std::vector<EndedReading>& ended) {
 }
 
 // A kind without losses has one sample of 0, as in age_families.cpp.
+// The later kinds have no number of messages.
+constexpr std::size_t counted_losses = std::to_underlying(LossKind::transient_queue_ended);
+
 void write_worst_losses(Text& text, LossKind kind, const std::vector<inspect::QueueLoss>& losses) {
   std::vector<const inspect::QueueLoss*> worst;
   for (const inspect::QueueLoss& loss : losses)
@@ -86,7 +90,7 @@ void add_losses(Page& page, const LedgerReadings& readings) {
   page.add_samples({"warren_messages_lost_total", Type::counter,
                     "Losses that nobody configured, in the queues that this node has led"},
                    [&readings](Text& text) {
-                     for (std::size_t i = 0; i < metrics::kinds<LossKind>; ++i)
+                     for (std::size_t i = 0; i < counted_losses; ++i)
                        if (const auto kind = static_cast<LossKind>(i);
                            kind != LossKind::dead_letters_waiting)
                          text.label("finding", inspect::name_of(kind))
@@ -94,7 +98,7 @@ void add_losses(Page& page, const LedgerReadings& readings) {
                    });
   page.add_rows({"warren_loss_finding_messages", Type::gauge,
                  "Messages that a current finding about losses names, for its ten worst queues"},
-                metrics::kinds<LossKind>, [&readings](Text& text, std::size_t kind) {
+                counted_losses, [&readings](Text& text, std::size_t kind) {
                   write_worst_losses(text, static_cast<LossKind>(kind), readings.losses);
                 });
 }

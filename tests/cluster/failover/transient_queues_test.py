@@ -9,7 +9,7 @@ import pytest
 from fleet import SECRET, Fleet
 from management import Management
 from mqtt_peer import Peer, Will
-from warren_cluster import freeze, wait_until
+from warren_cluster import HTTP_OFFSET, freeze, wait_until
 
 MQTT_OFFSET = 5000
 
@@ -76,6 +76,11 @@ def names(node):
     return {row["name"] for row in node.rows("list_queues", "name")}
 
 
+def reported_as_ended(node):
+    problems = Management(node.port + HTTP_OFFSET).get("warren/problems")
+    return {row["queue"] for row in problems if row["kind"] == "transient_queue_ended"}
+
+
 def test_a_frozen_node_gets_every_confirmed_message(nodes):
     holder, _, host = nodes
     consumer, publisher = channel_on(host, "jobs", "committed"), channel_on(holder)
@@ -118,6 +123,7 @@ def test_an_overflow_ends_only_the_flooded_queue_and_raises_no_alarm(nodes):
     assert bodies(consumer, "quiet", 2) == [b"before", b"after"]
     holder.says("deleting transient queue 'flooded' in vhost '/', which would lack")
     assert "memory alarm" not in holder.log()
+    assert {"flooded", "quiet"} & reported_as_ended(holder) == {"flooded"}
 
 
 def test_a_full_queue_that_refuses_a_held_message_ends(nodes):
@@ -172,3 +178,4 @@ def test_the_holders_end_ends_only_the_queues_that_it_held_messages_for(nodes):
     ended()
     assert bodies(consumer, "served", 1) == [b"arrived"]
     other.says(f"'owed' in vhost '/', which would lack confirmed messages: node {holder.name}")
+    assert {"owed", "served"} & reported_as_ended(other) == {"owed"}

@@ -84,6 +84,9 @@ std::vector<QueueLoss> LossWatch::current() const {
   std::vector<QueueLoss> rows;
   for (const RecentLosses::Loss& loss : recent_.current(lane_.reactor().now()))
     if (auto row = describe(loss)) rows.push_back(*std::move(row));
+  for (const cluster::EndedQueue& ended : lane_.sessions().ended_queues())
+    if (lane_.reactor().now() - ended.at < RecentLosses::loss_memory)
+      rows.push_back({LossKind::transient_queue_ended, ended.vhost, ended.name});
   return rows;
 }
 
