@@ -152,7 +152,10 @@ class BatchRun {
     if (seal_ < verdicts_.sealed.size()) found = verdicts_.sealed[seal_++];
     // The leader's verdict cannot include the publishes that were in flight.
     if (const queue::QueueRecord* record = machine_.find(s.queue); record && s.if_no_delayed)
-      found.in_use |= record->aside() > 0;
+      found.in_use |=
+          record->aside() > 0 || std::ranges::any_of(*record->retries, [this](const auto& retry) {
+            return retry.second > stamp_;
+          });
     return machine_.seal(s.queue, s.if_empty, {found.in_use, found.held}, effects_);
   }
   queue::Outcome operator()(const queue::Part& p) {

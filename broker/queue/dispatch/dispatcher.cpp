@@ -473,8 +473,7 @@ DeletionState Dispatcher::on_declared(QueueId id, BootTime now) {
   if (queue != nullptr && !queue->consumers.empty()) return DeletionState::none;
   if (auto_delete_.is_abandoned(id) || limits_.expiry().is_reported(id))
     return DeletionState::begun;
-  const QueueRecord* record = context_.machine.find(id);
-  if (record != nullptr && record->aside() > 0) return DeletionState::none;
+  if (counts(id).delayed > 0) return DeletionState::none;
   return auto_delete_.is_watched(id) ? DeletionState::awaits_consumers : DeletionState::none;
 }
 

@@ -14,8 +14,8 @@ void AutoDelete::watch(QueueId id) {
   const DispatchQueue* queue = context_.queues.find(id);
   const bool awaits_consumer =
       queue != nullptr && (queue->admission.has_waiting() || queue->hold.expects_session());
-  watched_[id] =
-      !awaits_consumer && record->aside() == 0 && !context_.machine.moves().paused().contains(id);
+  watched_[id] = !awaits_consumer && context_.queues.counts(id).delayed == 0 &&
+                 !context_.machine.moves().paused().contains(id);
 }
 
 // A session with a touch bit keeps the queue for its timeout anyway. Of a consumer that never had a

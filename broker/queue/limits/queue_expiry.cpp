@@ -87,6 +87,7 @@ void QueueExpiry::tick() {
     }
     // The queue cannot be deleted then, so an earlier report has had no effect.
     const bool must_wait = queue.hold.expects_session() || record->aside() > 0 ||
+                           queue.retries->size() > 0 ||
                            context_.machine.moves().paused().contains(queue.id);
     if (must_wait && !may_be_sealed) queue.expiry.edit().reported_ = false;
     const bool used =

@@ -295,7 +295,7 @@ void QueueLeader::poll(BootTime now) {
   for (QueueId queue : poll_.consumers_gone)
     if (const auto* record = group_.machine().find(queue);
         record && record->settings->auto_delete &&
-        (record->aside() == 0 ||
+        (dispatcher_.counts(queue).delayed == 0 ||
          !catalog::waits_for_delayed_messages(reconciler_.snapshot().queue(queue))))
       group_.tell(QueueUnused{queue});
   for (QueueId queue : poll_.expired)

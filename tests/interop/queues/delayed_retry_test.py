@@ -115,3 +115,24 @@ def test_the_wait_outlives_the_leader_and_the_consumer(cluster, connect):
     finally:
         cluster.resume(2)
         cluster.wait_for_leaders(2)
+
+
+@pytest.mark.parametrize("durable", [True, False])
+@pytest.mark.parametrize("auto_delete, expiry", [(True, {}), (False, {"expires": 500})],
+                         ids=["auto-delete", "x-expires"])
+def test_an_unused_queue_stays_while_a_retry_waits(cluster, connect, durable, auto_delete, expiry):
+    def names():
+        return {row["name"] for row in cluster.http(1, "/api/queues/%2F?columns=name")}
+
+    worker = connect(2).channel()
+    waiting, control = (
+        make_queue(worker, {"durable": durable, "auto_delete": auto_delete},
+                   delayed_retry_type="all", delayed_retry_min=3_600_000, **expiry)
+        for _ in range(2))
+    worker.basic_consume(control, lambda *_: None)
+    worker.basic_publish("", waiting, b"job")
+    worker.basic_reject(next(worker.consume(waiting))[0].delivery_tag)
+    worker.connection.close()
+    wait_until(lambda: control not in names(), what="the deletion of a queue without messages")
+    assert connect(1).channel().queue_purge(waiting).method.message_count == 1
+    wait_until(lambda: waiting not in names(), what="the deletion after the purge")
