@@ -301,7 +301,8 @@ constexpr Command policies_table[] = {
     {"restart_shovel",
      Help("Makes a shovel reconnect to its source and destination", "-p shop drain"),
      "[-p VHOST] NAME", 1, 1, restart_shovel, Prints::nothing},
-    {"resume_shovel", Help("Starts a shovel that was restored from a backup", "-p shop drain"),
+    {"resume_shovel",
+     Help("Starts a shovel that a restore or an import has paused", "-p shop drain"),
      "[-p VHOST] NAME", 1, 1, resume_shovel, Prints::nothing},
 };
 
