@@ -1,12 +1,20 @@
 #include "broker/node/graceful_shutdown.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <map>
+#include <set>
+#include <span>
+#include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "broker/cluster/membership/catch_up.h"
 #include "broker/cluster/membership/departure.h"
 #include "broker/runtime/log.h"
 
@@ -17,7 +25,8 @@ namespace {
 using cluster::Leaving;
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::milliseconds shutdown_poll_period{50};
+constexpr std::chrono::milliseconds shutdown_poll_period{50}, slow_shutdown_poll{500};
+constexpr std::chrono::seconds shutdown_reminder_period{30};
 
 // Returns a future of the value that `ask` passes to its callback within about a second.
 template <typename Answer>
@@ -28,30 +37,52 @@ std::future<Answer> answer_to(auto&& ask) {
   return answer;
 }
 
-Leaving step(NodeId self, NodeInspector& inspector, Leaving own) {
-  auto others = answer_to<std::map<NodeId, Leaving>>(
-      [&](auto done) { inspector.collect_leaving(std::move(done)); });
-  auto groups = answer_to<std::vector<inspect::Group>>(
-      [&](auto done) { inspector.collect("", inspect::Done<inspect::Group>(std::move(done))); });
-  return cluster::next_step(self, own, groups.get(), others.get());
+// The nodes that share a group with `self`, and are down, behind or stopping too.
+std::set<std::string> awaited_nodes(NodeId self, std::span<const inspect::Group> groups,
+                                    const std::map<NodeId, Leaving>& others) {
+  std::set<std::string> names;
+  for (const inspect::Group& group : groups) {
+    if (std::ranges::count(group.members, self, &inspect::GroupMember::node) == 0) continue;
+    const bool is_led = std::ranges::any_of(group.members, &inspect::GroupMember::online);
+    for (const inspect::GroupMember& member : group.members) {
+      if (member.node == self || !member.voter) continue;
+      const auto other = others.find(member.node);
+      if (other == others.end() || other->second >= Leaving::claiming ||
+          (is_led && !cluster::is_in_sync(member, group)))
+        names.insert(member.name);
+    }
+  }
+  return names;
 }
 
 }  // namespace
 
 void await_leave(NodeId self, NodeInspector& inspector, Health& health, Milliseconds timeout) {
-  const auto deadline = Clock::now() + timeout;
-  bool told = false;
+  const auto began = Clock::now(), deadline = began + timeout;
+  auto next_reminder = began;
   Leaving own = Leaving::waiting;
   // The other nodes must see this node's claim before it queries theirs.
   for (health.set_leaving(own); own != Leaving::gone && Clock::now() < deadline;
        health.set_leaving(own)) {
-    const Leaving next = step(self, inspector, own);
-    if (next == Leaving::waiting && !std::exchange(told, true))
+    auto asked_others = answer_to<std::map<NodeId, Leaving>>(
+        [&](auto done) { inspector.collect_leaving(std::move(done)); });
+    auto asked_groups = answer_to<std::vector<inspect::Group>>(
+        [&](auto done) { inspector.collect("", inspect::Done<inspect::Group>(std::move(done))); });
+    const auto others = asked_others.get();
+    const auto groups = asked_groups.get();
+    const Leaving next = cluster::next_step(self, own, groups, others);
+    const auto now = Clock::now();
+    if (next == Leaving::waiting && now >= next_reminder) {
+      next_reminder = now + shutdown_reminder_period;
       runtime::log_info(
-          "shutdown is delayed for up to {} ms, because a group would lose its quorum without this "
-          "node. Start the nodes that are down",
-          timeout.count());
-    if (next == own || next == Leaving::waiting) std::this_thread::sleep_for(shutdown_poll_period);
+          "shutdown is delayed for up to {} s, because a group would lose its quorum without this "
+          "node. Start the nodes that are down. Waiting for: {}",
+          std::chrono::ceil<std::chrono::seconds>(deadline - now).count(),
+          fmt::to_string(fmt::join(awaited_nodes(self, groups, others), ", ")));
+    }
+    if (next == own || next == Leaving::waiting)
+      std::this_thread::sleep_for(now - began < shutdown_reminder_period ? shutdown_poll_period
+                                                                         : slow_shutdown_poll);
     own = next;
   }
   if (own != Leaving::gone)
@@ -59,6 +90,11 @@ void await_leave(NodeId self, NodeInspector& inspector, Health& health, Millisec
         "stopping although other nodes are still down: a group loses its quorum until one of its "
         "nodes is started");
   health.set_leaving(Leaving::gone);
+}
+
+Milliseconds shutdown_step_limit(Milliseconds shutdown_timeout) {
+  constexpr Milliseconds longest{30000};
+  return std::min<Milliseconds>(shutdown_timeout / 4, longest);
 }
 
 }  // namespace warren

@@ -11,4 +11,8 @@ namespace warren {
 // Blocks for at most about `patience`. Main thread. REQUIRES: the node has served.
 void await_leave(NodeId self, NodeInspector& inspector, Health& health, Milliseconds timeout);
 
+// The time for handing over leaderships, and the least for closing clients. A long timeout is meant
+// for the wait above, and must not let one stuck transfer or client delay the shutdown as much.
+Milliseconds shutdown_step_limit(Milliseconds shutdown_timeout);
+
 }  // namespace warren

@@ -487,8 +487,8 @@ void Node::end_clients(std::chrono::steady_clock::time_point deadline) {
   health_.set_front_end(nullptr);
   contexts_->stop();
   listeners_.drain_within(std::clamp<std::chrono::nanoseconds>(
-      deadline - std::chrono::steady_clock::now(), settings_.shutdown_timeout / 4,
-      settings_.shutdown_timeout / 2));
+      deadline - std::chrono::steady_clock::now(), shutdown_step_limit(settings_.shutdown_timeout),
+      2 * shutdown_step_limit(settings_.shutdown_timeout)));
 }
 
 // Order: transfer leaderships, close clients, end the incarnation, stop the lanes, stop receiving
@@ -502,7 +502,7 @@ void Node::stop_serving() {
   if (readiness_ && belongs)
     await_leave(status_.self, *inspector_, health_, settings_.shutdown_timeout / 2);
   // While clients are served: the others lead by the time that these look for another node.
-  if (backend_ && belongs) backend_->hand_over(settings_.shutdown_timeout / 4);
+  if (backend_ && belongs) backend_->hand_over(shutdown_step_limit(settings_.shutdown_timeout));
   if (backend_ && belongs) backend_->pause_consumers();
   if (resource_watch_) resource_watch_->stop();
   if (contexts_) end_clients(deadline);
