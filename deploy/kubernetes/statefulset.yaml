@@ -9,7 +9,9 @@ spec:
   replicas: 3
   # A cluster is founded only when all of its nodes answer: one by one they would wait for ever.
   podManagementPolicy: Parallel
-  updateStrategy: {type: RollingUpdate}
+  # Without the partition, a deleted pod returns with its old revision. A rollout that waits for a
+  # broken pod could then never repair it.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
   # A pod must stay ready so long before the next one is replaced.
   minReadySeconds: 10
   selector:
@@ -24,7 +26,7 @@ spec:
       enableServiceLinks: false
       automountServiceAccountToken: false
       # preStop, warren.shutdown_timeout_ms, and room for the last write.
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 3620
       securityContext:
         runAsNonRoot: true
         runAsUser: 5672
@@ -79,12 +81,15 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: 600
+            terminationGracePeriodSeconds: 60
           # Not whether it serves: a node of a minority serves nobody, and a restart cures nothing.
           livenessProbe:
             exec: {command: [warrenctl, --quiet, --timeout, "9", ping]}
             periodSeconds: 20
             timeoutSeconds: 10
             failureThreshold: 6
+            # A process that hangs must not get the pod's long grace period.
+            terminationGracePeriodSeconds: 60
           # What health/checks/ready-to-serve-clients answers, but without a login: a node that has a
           # majority and all that its replicas need. It answers from memory.
           readinessProbe:

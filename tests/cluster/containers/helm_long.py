@@ -104,6 +104,8 @@ class TestAReleasedInstallation:
 
     def test_scaling_without_the_hook_is_reported_and_can_be_undone(self, space):
         space.kubectl("scale", "statefulset/mq", "--replicas=3")
+        # One of the two would keep its groups' quorum for half an hour.
+        space.kubectl("delete", "pod", "mq-3", "mq-4", "--grace-period=1", "--ignore-not-found")
         advice = "kubectl scale statefulset/mq --replicas=5"
         wait_until(lambda: all(words in space.kubectl(
             "exec", "mq-0", "--", "sh", "-c", "warrenctl diagnose | tr -s '\n ' ' '")

@@ -138,6 +138,15 @@ def test_settings_restart_the_pods_but_scaling_and_backups_do_not(render: Render
     assert pod(replicas=5, backup={"claimName": "b"}) == pod() != pod(settings={"heartbeat": 30})
 
 
+@pytest.mark.parametrize(("timeout_ms", "grace"), [(0, 20), (40000, 60), (3000000, 3020)])
+def test_the_grace_period_follows_the_shutdown_timeout(
+        render: Render, timeout_ms: int, grace: int) -> None:
+    objects = render({"settings": {"warren.shutdown_timeout_ms": timeout_ms}})
+    pod = objects["StatefulSet/warren"]["spec"]["template"]["spec"]
+    assert pod["terminationGracePeriodSeconds"] == grace
+    assert config_of(objects)[1]["warren.shutdown_timeout_ms"] == str(timeout_ms)
+
+
 def test_protocols_get_their_settings_and_ports(render: Render) -> None:
     def ports(objects: Json) -> set[int]:
         return {port["port"] for port in objects["Service/warren"]["spec"]["ports"]}

@@ -78,7 +78,7 @@ def test_every_object_is_there(objects):
 
 @pytest.mark.parametrize("right, wrong", [
     ("podManagementPolicy:", "podManagmentPolicy:"),
-    ("terminationGracePeriodSeconds: 60", "terminationGracePeriodSeconds: soon"),
+    ("terminationGracePeriodSeconds: 3620", "terminationGracePeriodSeconds: soon"),
     ("kind: PodDisruptionBudget", "kind: PodDisruptionBudgets"),
 ])
 def test_the_check_finds_what_is_wrong(rendered, decode, right, wrong):
@@ -158,6 +158,13 @@ def test_the_grace_is_long_enough_for_the_hand_over(objects, pod, container):
     assert pod["spec"]["terminationGracePeriodSeconds"] > int(command[1]) + hand_over
     # Variables that Kubernetes makes of Services would be read as settings.
     assert pod["spec"]["enableServiceLinks"] is False
+
+
+def test_a_broken_pod_can_be_replaced_while_another_one_waits(objects, container):
+    for probe in ("startupProbe", "livenessProbe"):
+        assert container[probe]["terminationGracePeriodSeconds"] == 60
+    strategy = objects["StatefulSet/warren"]["spec"]["updateStrategy"]
+    assert strategy["rollingUpdate"] == {"partition": 0}
 
 
 def test_without_its_secret_the_well_known_user_stays_within_the_pod(objects, container):

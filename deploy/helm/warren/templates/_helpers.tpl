@@ -39,6 +39,10 @@ templates must accept their absence.
 {{ .Values.defaultUser.secretName | default (print (include "warren.name" .) "-default-user") }}
 {{- end }}
 
+{{- define "warren.shutdownTimeoutMs" -}}
+{{ dig "warren.shutdown_timeout_ms" 3600000 (.Values.settings | default dict) | int }}
+{{- end }}
+
 {{- define "warren.clientPorts" -}}
 {{- if not .Values.tls.clients.closePlainPorts }}
 amqp: 5672

@@ -1,7 +1,7 @@
 {{- $name := include "warren.name" . }}
 {{- $settings := dict "data_dir" "/var/lib/warren" "cluster_name" $name
       "management.tcp.ip" "0.0.0.0" "loopback_users" "guest" "log.console" true
-      "warren.shutdown_timeout_ms" 40000 }}
+      "warren.shutdown_timeout_ms" (include "warren.shutdownTimeoutMs" . | int) }}
 {{- $looksUpZone := include "warren.looksUpZone" . }}
 {{- if not $looksUpZone }}
 {{- $_ := set $settings "warren.zone" "$(KUBERNETES_ZONE)" }}

@@ -24,7 +24,7 @@ spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ .Values.replicas }}
   podManagementPolicy: Parallel
-  updateStrategy: {type: RollingUpdate}
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
   minReadySeconds: 10
   selector:
     matchLabels: {{ $labels }}
@@ -34,7 +34,7 @@ spec:
       annotations: {{ mergeOverwrite $annotations .Values.podAnnotations | toJson }}
     spec:
       {{- include "warren.pod" . | nindent 6 }}
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: {{ add (div (include "warren.shutdownTimeoutMs" .) 1000) 20 }}
       affinity:
         podAntiAffinity:
           {{- if eq .Values.antiAffinity "required" }}
@@ -142,11 +142,13 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: 600
+            terminationGracePeriodSeconds: 60
           livenessProbe:
             exec: {command: [warrenctl, --quiet, --timeout, "9", ping]}
             periodSeconds: 20
             timeoutSeconds: 10
             failureThreshold: 6
+            terminationGracePeriodSeconds: 60
           readinessProbe:
             {{- if $tls.clients.secretName }}
             httpGet: {path: /api/warren/ready, port: https, scheme: HTTPS}
