@@ -22,6 +22,13 @@ PLUGIN_PORTS = {"mqtt.listeners.tcp.default": (1883, 5000),
                 "kafka.listeners.tcp.default": (9092, 15020),
                 "web_mqtt.tcp.listener": (15775, 5500), "web_stomp.tcp.listener": (15875, 15500)}
 
+SETTINGS_HEADING = "# From --set. Later starts keep the lines below."
+
+
+def key_and_value(line: str) -> tuple[str, str]:
+    key, _, value = line.partition("=")
+    return key.strip(), value.strip()
+
 
 class Problem(Exception):
     """Something the user can do something about; its text says what."""
@@ -102,10 +109,22 @@ class Node:
         return [f"{key} = localhost:{port}" for key, port in ports.items()
                 if f"{key.split('.')[0]}.enabled".encode() in known]
 
+    def settings(self) -> list[str]:
+        """The lines that --set has added to its configuration."""
+        try:
+            with open(self.config, encoding="utf-8") as file:
+                return file.read().partition(SETTINGS_HEADING + "\n")[2].splitlines()
+        except FileNotFoundError:
+            return []
+
+    def kept_settings(self, given: list[str]) -> list[str]:
+        keys = {key_and_value(line)[0] for line in given}
+        return [line for line in self.settings() if key_and_value(line)[0] not in keys]
+
     def write_config(self, loopback, extra):
         os.makedirs(self.data, exist_ok=True)
         lines = [
-            "# deploy/quickstart overwrites this file at each start.",
+            "# deploy/quickstart overwrites these lines at each start.",
             f"node.name = {self.name}",
             f"data_dir = {self.data}",
             f"cluster_name = quickstart-{self.cluster.base_port}",
@@ -145,7 +164,7 @@ class Node:
         known = subprocess.run([server, "--help-config"], capture_output=True, check=False).stdout
         # Earlier releases accept only addresses here.
         loopback = "localhost" if b"localhost means" in known else "127.0.0.1"
-        extra = self.plugin_lines(known) + extra
+        extra = [*self.plugin_lines(known), SETTINGS_HEADING, *extra]
         self.write_config(loopback, self.cluster.secret_lines(known) + self.tls_lines() + extra)
 
     def ready(self):

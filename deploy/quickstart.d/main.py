@@ -11,7 +11,7 @@ import sys
 import time
 
 import build_progress
-from cluster import Cluster, Problem
+from cluster import Cluster, Node, Problem, key_and_value
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 START_SECONDS = 60
@@ -22,7 +22,7 @@ Runs a Warren cluster on this machine.
 
   deploy/quickstart              install, build, start three nodes and wait until they are ready
   deploy/quickstart stop         stop all nodes and keep their data
-  deploy/quickstart restart      stop all nodes, then start them
+  deploy/quickstart restart      stop all nodes, then start them. Use it to change settings
   deploy/quickstart status       show the pid, state, ports and directory of each node
   deploy/quickstart logs [N]     show the end of the log of node N, or of all nodes
   deploy/quickstart kill N       kill node N with SIGKILL, as in a crash
@@ -64,12 +64,30 @@ def build() -> str:
                       "killed, it ran out of memory: try again with WARREN_BUILD_JOBS=1") from error
 
 
-def start_nodes(cluster, nodes, server, extra, keep_config=False):
+def check_running_nodes(cluster: Cluster, nodes: list[Node], options: argparse.Namespace) -> None:
+    """A node reads its settings only when it starts."""
+    for node in nodes:
+        if node.process.pid is None:
+            continue
+        present = dict(map(key_and_value, node.settings()))
+        wanted = ({} if options.reset_settings else present) | dict(map(key_and_value, options.set))
+        if keys := sorted({key for key, _ in present.items() ^ wanted.items()}):
+            raise Problem(f"node {node.number} is running, so it cannot change {', '.join(keys)}: "
+                          f"repeat these options with deploy/quickstart restart"
+                          f"{option_text(cluster)}")
+
+
+def start_nodes(cluster, nodes, server, options, keep_config=False):
+    check_running_nodes(cluster, nodes, options)
     begun = time.monotonic()
     children = []
     for node in nodes:
         if node.process.pid is None:
-            children.append(node.start(server, extra, keep_config))
+            kept = [] if options.reset_settings else node.kept_settings(options.set)
+            if kept:  # only the keys, because a value may be a password
+                say(f"node {node.number} keeps these settings until --reset-settings: "
+                    + ", ".join(key_and_value(line)[0] for line in kept))
+            children.append(node.start(server, kept + options.set, keep_config))
             say(f"node {node.number} started: pid {node.process.pid}, AMQP {node.amqp}, "
                 f"HTTP {node.http}, cluster {node.peers}")
         elif node.process.is_hung:
@@ -101,35 +119,36 @@ TLS       amqps://guest:guest@localhost:{first.amqps}/{ports}
           Clients must trust {cluster.certificates}/clients/ca.pem"""
 
 
-def is_enabled(protocol: str, settings: list[str]) -> bool:
-    return f"{protocol}.enabled=true" in ("".join(line.split()) for line in settings)
+def is_enabled(protocol: str, node: Node) -> bool:
+    return dict(map(key_and_value, node.settings())).get(f"{protocol}.enabled") == "true"
 
 
-def stream_directions(cluster: Cluster, settings: list[str]) -> str:
-    if not is_enabled("stream", settings):
+def stream_directions(cluster: Cluster) -> str:
+    first = next((node for node in cluster.nodes if is_enabled("stream", node)), None)
+    if first is None:
         return ""
-    first = cluster.nodes[0]
     text = f"\nStreams   rabbitmq-stream://guest:guest@localhost:{first.stream}/%2f"
     if cluster.has_tls:
         text += f"\n          rabbitmq-stream+tls://guest:guest@localhost:{first.stream_tls}/%2f"
     return text
 
 
-def kafka_directions(cluster: Cluster, settings: list[str]) -> str:
-    if not is_enabled("kafka", settings):
+def kafka_directions(cluster: Cluster) -> str:
+    nodes = [node for node in cluster.nodes if is_enabled("kafka", node)]
+    if not nodes:
         return ""
-    text = "\nKafka     " + ",".join(f"localhost:{node.kafka}" for node in cluster.nodes)
+    text = "\nKafka     " + ",".join(f"localhost:{node.kafka}" for node in nodes)
     if cluster.has_tls:
-        servers = ",".join(f"localhost:{node.kafka_tls}" for node in cluster.nodes)
+        servers = ",".join(f"localhost:{node.kafka_tls}" for node in nodes)
         text += f"\n          {servers}   (TLS)"
     return text
 
 
-def print_directions(cluster, ctl, settings):
+def print_directions(cluster, ctl):
     first = cluster.nodes[0]
     ports = port_choice([node.amqp for node in cluster.nodes])
     option = option_text(cluster)
-    streams = stream_directions(cluster, settings) + kafka_directions(cluster, settings)
+    streams = stream_directions(cluster) + kafka_directions(cluster)
     say(f"""
 Connect   amqp://guest:guest@localhost:{first.amqp}/{ports}{streams}
 Web UI    http://localhost:{first.http}/   (user guest, password guest){tls_directions(cluster)}
@@ -147,8 +166,8 @@ def do_start(options):
     cluster = Cluster.existing_or_new(options.data, options.base_port, options.nodes)
     if options.tls or cluster.has_tls:
         cluster.create_certificates(ctl)
-    start_nodes(cluster, cluster.nodes, server, options.set)
-    print_directions(cluster, ctl, options.set)
+    start_nodes(cluster, cluster.nodes, server, options)
+    print_directions(cluster, ctl)
 
 
 def do_stop(options):
@@ -156,7 +175,10 @@ def do_stop(options):
 
 
 def do_restart(options):
-    Cluster.existing(options.data).stop(STOP_SECONDS, say)
+    cluster = Cluster.existing(options.data)
+    # Refuses another size or port while the nodes still run.
+    Cluster.existing_or_new(options.data, options.base_port, options.nodes)
+    cluster.stop(STOP_SECONDS, say)
     do_start(options)
 
 
@@ -227,7 +249,7 @@ def do_unhang(options):
 def do_resume(options):
     node = chosen(options)
     directory = options.build_dir or os.path.join(ROOT, "build", "release")
-    start_nodes(node.cluster, [node], find_program(directory, "warren-server"), options.set,
+    start_nodes(node.cluster, [node], find_program(directory, "warren-server"), options,
                 options.keep_config)
 
 
@@ -258,9 +280,10 @@ def do_failover_test(options: argparse.Namespace) -> None:
     cluster = Cluster.existing_or_new(options.data, options.base_port, options.nodes)
     if options.tls:
         cluster.create_certificates(ctl)
+    check_running_nodes(cluster, cluster.nodes, options)
     if any(node.process.pid is None or node.process.is_hung for node in cluster.nodes):
-        start_nodes(cluster, cluster.nodes, find_program(directory, "warren-server"), options.set,
-                    keep_config=not (options.set or options.tls))
+        start_nodes(cluster, cluster.nodes, find_program(directory, "warren-server"), options,
+                    keep_config=not (options.set or options.reset_settings or options.tls))
         say(f"The cluster keeps running after the test: deploy/quickstart stop"
             f"{option_text(cluster)}\n")
     os.dup2(result_output, 1)
@@ -274,6 +297,23 @@ def do_failover_test(options: argparse.Namespace) -> None:
 VERBS = {"start": do_start, "stop": do_stop, "restart": do_restart, "status": do_status,
          "logs": do_logs, "kill": do_kill, "hang": do_hang, "unhang": do_unhang,
          "resume": do_resume, "failover-test": do_failover_test}
+STARTING_VERBS = ("start", "restart", "resume", "failover-test")
+# The commands on which an option has an effect.
+OPTION_VERBS = {"set": STARTING_VERBS, "reset_settings": STARTING_VERBS,
+                "tls": ("start", "restart", "failover-test"), "json": ("status", "failover-test"),
+                "freeze": ("failover-test",), "follow": ("logs",)}
+
+
+def misplaced_option(options: argparse.Namespace) -> str | None:
+    for name, verbs in OPTION_VERBS.items():
+        if getattr(options, name) and options.verb not in verbs:
+            return f"--{name.replace('_', '-')} applies only to: {', '.join(verbs)}"
+    if options.keep_config and (options.set or options.reset_settings or options.tls):
+        return "--keep-config cannot be combined with options that change the configuration"
+    has_number = getattr(options, "number", None) is not None
+    if has_number and options.verb in ("start", "stop", "restart", "status"):
+        return f"{options.verb} applies to all nodes. For one node, use kill N and resume N"
+    return None
 
 
 def parse(arguments):
@@ -294,14 +334,17 @@ def parse(arguments):
     parser.add_argument("--build-dir", metavar="DIR",
                         help="use the executables in DIR instead of building them")
     parser.add_argument("--set", action="append", default=[], metavar="'KEY = VALUE'",
-                        help="add a line to every node's warren.conf; may be repeated")
+                        help="add a line to the warren.conf of the nodes that start. Later starts "
+                        "keep it; may be repeated")
+    parser.add_argument("--reset-settings", action="store_true",
+                        help="remove the lines of earlier --set options")
     parser.add_argument("--tls", action="store_true",
                         help="start, restart: create certificates, use TLS between the nodes, and "
                         "add AMQPS on the ports below P and HTTPS 10000 higher. The cluster keeps "
                         "TLS until you delete DIR/certificates")
     parser.add_argument("--json", action="store_true", help="status, failover-test: print JSON")
     parser.add_argument("--keep-config", action="store_true",
-                        help="resume: keep the node's warren.conf, with earlier --set lines")
+                        help="resume: do not rewrite the node's warren.conf")
     parser.add_argument("--freeze", action="store_true",
                         help="failover-test: freeze each node instead of killing it")
     parser.add_argument("-f", "--follow", action="store_true", help="logs: keep printing new lines")
@@ -310,6 +353,8 @@ def parse(arguments):
         parser.error(f"unrecognized arguments: {' '.join(unknown)}")
     options.test_options = unknown
     options.set += os.environ.pop("QUICKSTART_SETTINGS", "").splitlines()
+    if problem := misplaced_option(options):
+        parser.error(problem)
     if options.nodes is not None and not 1 <= options.nodes <= 9:
         parser.error("--nodes must be 1 to 9")
     options.data = os.path.abspath(options.data or data_home(options.base_port))

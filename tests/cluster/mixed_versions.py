@@ -306,7 +306,7 @@ class Upgrade:
         known = len(self.cluster.log(node))
         starting = subprocess.Popen(
             [warren_cluster.QUICKSTART, "resume", str(node), "--build-dir",
-             self.cluster.programs, "--data", self.cluster.data],
+             self.cluster.programs, "--data", self.cluster.data, "--reset-settings"],
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         try:
             wait_until(lambda: sentence in self.cluster.log(node)[known:], patience, 0.1,

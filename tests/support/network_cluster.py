@@ -47,7 +47,8 @@ class NetworkCluster(Cluster):
 
     def begin_to_resume(self, node):
         command = [*self.network.within(self.host_number(node)), str(QUICKSTART), "resume",
-                   str(node), "--data", str(self.data), "--build-dir", str(self.programs)]
+                   str(node), "--data", str(self.data), "--build-dir", str(self.programs),
+                   "--reset-settings"]
         for setting in self.settings_of(node):
             command += ["--set", setting]
         return subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,

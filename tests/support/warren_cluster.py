@@ -89,7 +89,7 @@ class Cluster:
         command = [str(QUICKSTART), *map(str, arguments), "--data", str(self.data)]
         if arguments[0] in ("start", "restart", "resume"):
             command += ["--nodes", str(self.nodes), "--base-port", str(self.base_port),
-                        "--build-dir", str(self.programs)]
+                        "--build-dir", str(self.programs), "--reset-settings"]
             for setting in self.settings:
                 command += ["--set", setting]
         done = subprocess.run(command, capture_output=True, text=True, timeout=300)

@@ -247,7 +247,7 @@ class Story:
 
     def resume_command(self, number):
         return [str(TESTS.parent / "deploy" / "quickstart"), "resume", str(number), "--data",
-                str(self.disks.root), "--build-dir", str(self.cluster.programs)]
+                str(self.disks.root), "--build-dir", str(self.cluster.programs), "--reset-settings"]
 
     def killed_nodes_start(self):
         """On the full disk that they left."""

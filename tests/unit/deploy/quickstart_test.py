@@ -107,6 +107,36 @@ class Quickstart(unittest.TestCase):
         self.ends(0, "restart")
         self.assertEqual(self.states(), ["serving"] * 3)
 
+    def test_refuses_a_setting_that_running_nodes_lack(self):
+        self.start("--nodes", "1", "--set", "heartbeat = 30")
+        for arguments in (["--set", "kafka.enabled=true"], ["resume", "1", "--set", "heartbeat=5"],
+                          ["failover-test", "--set", "heartbeat=5"], ["--reset-settings"]):
+            done = self.run_it(*arguments)
+            self.assertEqual((done.returncode, done.stdout), (1, ""))
+            self.assertIn("deploy/quickstart restart", done.stderr)
+        self.ends(0, "--set", "heartbeat=30")
+
+    def test_keeps_settings_until_they_are_replaced_or_reset(self):
+        self.start("--nodes", "1", "--set", "kafka.enabled=true", "--set", "default_pass = secret")
+        self.assertIn("\nKafka ", self.run_it("start").stdout)
+        self.ends(0, "kill", "1")
+        self.ends(0, "resume", "1")
+        said = self.run_it("restart", "--set", "stream.enabled = true").stdout
+        for part in ("kafka.enabled, default_pass\n", "\nKafka ", "\nStreams "):
+            self.assertIn(part, said)
+        self.assertNotIn("secret", said)
+        self.assertNotIn("\nKafka ", self.run_it("restart", "--set", "kafka.enabled=false").stdout)
+        self.assertNotIn("\nStreams ", self.run_it("restart", "--reset-settings").stdout)
+
+    def test_refuses_what_a_command_would_ignore(self):
+        self.start("--nodes", "1")
+        for arguments in (["stop", "1"], ["restart", "1"], ["stop", "--set", "a = b"],
+                          ["resume", "1", "--tls"], ["start", "--json"], ["kill", "1", "--freeze"],
+                          ["resume", "1", "--keep-config", "--set", "a = b"]):
+            self.ends(2, *arguments)
+        self.ends(1, "restart", "--nodes", "3")
+        self.assertEqual(self.states(), ["serving"])
+
     def test_says_what_to_do(self):
         self.assertIn("start one with", self.run_it("status").stderr)
         with socket.socket() as taken:
