@@ -9,6 +9,7 @@
 #include "broker/ctl/command_line.h"
 #include "broker/ctl/commands/create_certificates.h"
 #include "broker/ctl/commands/move_from.h"
+#include "broker/ctl/option_check.h"
 #include "broker/ctl/placement/queue_moves.h"
 #include "broker/ctl/progress.h"
 
@@ -123,6 +124,10 @@ int run_command(const Options& options) {
                                     tool_names[std::to_underlying(options.tool)],
                                     command.help.example.empty() ? "" : " ", command.help.example));
   if (const int code = check_paths(command, options)) return code;
+  const OptionCheck check = check_options(command, options);
+  if (!check.refusal.empty()) return report_usage(check.refusal);
+  for (const std::string& warning : check.warnings)
+    fmt::print(stderr, "Warning: {}\n", warning);
   // A command that declares this option shows its effects instead.
   const bool is_dry_run = options.has("--dry-run");
   if (is_dry_run && !command.usage.contains("[--dry-run]")) return exit_ok;

@@ -43,12 +43,19 @@ constexpr CommonOption common[] = {
     {"[-q|--quiet]", "Omit informational lines"},
     {"[-s|--silent]", "Omit informational lines and table headers"},
     {"[--table-headers]", "Print table headers (default); --no-table-headers omits them"},
-    {"[--dry-run]", "Check the command line, but do not run the command"},
+    {"[--dry-run]", "Show what the command would do. It is refused if the command cannot"},
     {"[-l|--longnames]", "Ignored; long node names are always accepted"},
     {"[--erlang-cookie COOKIE]", "Ignored; Warren does not use Erlang"},
     {"[-h|--help]", "Show this help, or the help of the command"},
     {"[-V|--version]", "Print the version"},
 };
+
+// They select what a command acts on, so a second value must not replace the first.
+constexpr std::string_view selecting_options[] = {
+    "--binding-keys", "--client",       "--header", "--ignore",        "--key",
+    "--partition",    "--pattern",      "--queue",  "--queue-pattern", "--routing-keys",
+    "--state",        "--tags",         "--text",   "--topic",         "--topics",
+    "--vhost",        "--vhost-pattern"};
 
 struct Declared : DeclaredOption {
   bool is_common = false;
@@ -141,6 +148,9 @@ class Parser {
     }
     if (option.value == "N" && !parse_integer(*value))
       return Problem(fmt::format("{} takes a whole number, not '{}'", option.name, *value));
+    if (options_.value(option.name).value_or(*value) != *value &&
+        std::ranges::count(selecting_options, option.name) != 0)
+      return Problem(fmt::format("{} can be given only once", option.name));
     if (option.is_common && option.name == "--user")
       options_.target.user = *std::move(value);
     else

@@ -78,6 +78,10 @@ std::expected<Reply, std::string> ask(const Target& target, const Call& call,
                                       std::chrono::milliseconds timeout) {
   if (!target.data_dir.empty())
     if (auto reply = ask_locally(target.data_dir, call, timeout)) return *std::move(reply);
+  if (target.is_socket_only)
+    return std::unexpected(
+        fmt::format("{}: no node is running in this data directory, or you may not open its socket",
+                    target.data_dir));
   net::HttpRequest request = request_of(call, target.text());
   request.tls = target.tls;
   request.headers.emplace_back(

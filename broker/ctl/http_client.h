@@ -23,6 +23,7 @@ struct Target {
       data_dir;  // of the node, where it may have a socket (config/local_socket.h); or empty
   std::optional<tls::ClientOptions> tls;  // set for HTTPS
   std::string token{};                    // if set, it is sent instead of the user and the password
+  bool is_socket_only = false;            // another node may be listening at the default address
   std::string text() const;               // "127.0.0.1:15672"
 };
 

@@ -25,6 +25,8 @@ constexpr OptionHelp option_helps[] = {
     {"--all", "Select all built-in plugins", "disable"},
     {"--all", "Include the transactional ids without an open transaction",
      "list_kafka_transactions"},
+    {"--all", "Clear all retained messages of the virtual host", "clear_retained_messages"},
+    {"--all", "List both offsets and publishers (default)", "list_stream_tracking"},
     {"--all", only_for_compatibility},
     {"--allow-degraded",
      "Accept that messages lose properties, their exchange or their time, that retained ones are "
@@ -43,8 +45,9 @@ constexpr OptionHelp option_helps[] = {
     {"--default-queue-type", "The type of queues declared without one: classic, quorum or stream"},
     {"--description", "A description of the virtual host"},
     {"--directory", "Where the files are written (default: certificates)"},
-    {"--disc", only_for_compatibility},
+    {"--disc", "Store the data on disk, as every node does"},
     {"--drain", "Drain and revive each node in turn, as for maintenance"},
+    {"--dry-run", "Check the backup's files and the cluster, and change nothing", "restore"},
     {"--dry-run", "Show what the command would do, and change nothing"},
     {"--duration",
      "How many seconds each fault lasts (default: 10), or how long to watch (default: until "
@@ -94,8 +97,7 @@ constexpr OptionHelp option_helps[] = {
     {"--max-length-bytes", "The maximum size of each partition, such as 20GB"},
     {"--members", "Show the group's members and their assignments instead"},
     {"--max-pause", "Fail if confirms or deliveries pause for longer, such as 0.5 or 500ms"},
-    {"--membership",
-     "non_voter is refused, and other values are ignored: a new replica votes once it is in sync"},
+    {"--membership", "voter or promotable: in both cases, a new replica votes once it is in sync"},
     {"--minimal", "Print only the names"},
     {"--move-queues", "Also move queues to other Raft groups, if moving leaders is not enough"},
     {"--mqtt",
@@ -200,6 +202,10 @@ std::string_view option_help(std::string_view command, std::string_view option) 
   for (const OptionHelp& row : option_helps)
     if (row.option == option && (row.command.empty() || row.command == command)) return row.text;
   return {};
+}
+
+bool is_ignored_option(std::string_view command, std::string_view option) {
+  return option_help(command, option) == std::string_view(only_for_compatibility);
 }
 
 }  // namespace warren::ctl

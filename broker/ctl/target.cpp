@@ -162,6 +162,7 @@ std::expected<Target, std::string> find_target(const Options& options, const std
     port = text.empty() ? 0 : static_cast<unsigned>(*number);
   }
   if (port != 0) target.port = static_cast<std::uint16_t>(port);
+  target.is_socket_only = !target.data_dir.empty() && path.empty() && place.empty() && port == 0;
   if (target.user.empty()) target.user = environment("WARREN_USER");
   if (target.password.empty()) target.password = environment("WARREN_PASSWORD");
   if (const std::string file = environment("WARREN_PASSWORD_FILE");

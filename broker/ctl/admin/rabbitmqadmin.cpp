@@ -60,6 +60,14 @@ void add_admin_variables(AdminLine& line) {
       line.options.emplace(option, value);
 }
 
+// These options only shape the output of some commands.
+void warn_of_unused_options(const AdminLine& line) {
+  const bool lists = line.verb == "list" || line.verb == "show";
+  for (const std::string_view name : {"table-style", "columns", "sort", "sort-reverse"})
+    if (line.options.contains(name) && (!lists || name == "table-style"))
+      fmt::print(stderr, "Warning: --{} has no effect on {}\n", name, printable(line.verb));
+}
+
 // Without a login, it uses the local node's socket as warrenctl does.
 std::expected<Options, std::string> admin_connection(const AdminLine& line) {
   Options options{.command = line.verb, .vhost = line.option("vhost", "/")};
@@ -281,6 +289,7 @@ int run_rabbitmqadmin(std::span<const std::string> words) {
   if (!request) return report_admin_usage(request.error());
   auto options = admin_connection(*line);
   if (!options) return report_admin_usage(options.error());
+  if (!options->quiet) warn_of_unused_options(*line);
   return AdminRun(*std::move(line), *std::move(request), *std::move(options)).run();
 }
 

@@ -71,7 +71,6 @@ int run_backup(const Options& options) {
   const std::int64_t share = options.number("--share", backup::Throttle::default_percent);
   if (keep < 1) return report_usage("--keep must be at least 1");
   if (share < 1 || share > 100) return report_usage("--share must be from 1 to 100");
-  if (options.value("--vhost")) return report_usage("a backup always covers all virtual hosts");
   if (const int code = check_backup_node(options)) return code;
   auto folder = backup::Folder::open_to_write(options.argument(0));
   if (!folder) return report_backup(options, folder.error());
@@ -165,6 +164,9 @@ int run_restore(const Options& options) {
   if (options.has("--abandon")) {
     const auto done = backup::abandon_restore(options, selection);
     if (!done) return report_backup(options, done.error());
+    if (options.has("--dry-run"))
+      return tell(options, "The unfinished restore can be abandoned. Nothing was changed",
+                  {{"dry_run", true}});
     return tell(options, "The restore is abandoned, and what it has written stays",
                 {{"abandoned", true}});
   }
@@ -176,6 +178,11 @@ int run_restore(const Options& options) {
   keep_freed_buffers();
   const auto restored = backup::restore_backup(options, *folder, *name, selection);
   if (!restored) return report_backup(options, restored.error());
+  if (options.has("--dry-run"))
+    return tell(options,
+                fmt::format("Backup {} can be restored into {} queues. Nothing was changed",
+                            restored->backup, restored->queues),
+                {{"backup", restored->backup}, {"queues", restored->queues}, {"dry_run", true}});
   if (restored->paused_shovels > 0)
     say(options, "The restored shovels are paused: start each with warrenctl resume_shovel");
   return tell(options, fmt::format("Restored {} messages", restored->messages),
@@ -204,8 +211,7 @@ constexpr Command backups_table[] = {
           "the cluster must be new and have no queues. Restored shovels are paused. To resume an "
           "interrupted restore, run the command again."),
      "[--backup NAME] [-p VHOST] [--queue NAME] [--topic NAME] [--to-vhost NAME] [--to-queue NAME] "
-     "[--append] [--abandon] "
-     "FOLDER",
+     "[--append] [--abandon] [--dry-run] FOLDER",
      1, 1, run_restore},
 };
 

@@ -98,6 +98,8 @@ int close_connection(const Options& options) {
 }
 
 int close_all_connections(const Options& options) {
+  if (options.number("--limit", 0) < 0 || options.number("--per-connection-delay", 0) < 0)
+    return report_usage("--limit and --per-connection-delay must not be negative");
   const std::string& reason = options.argument(0);
   if (!options.has("--global")) {
     say(options,

@@ -160,9 +160,12 @@ Answer fetch_rows(const Options& options, const Listing& listing) {
 
 std::vector<Command> commands_of_listings(bool of_streams) {
   std::vector<Command> all;
-  for (const Listing& each : listings())
-    if (each.is_of_streams == of_streams)
-      all.push_back({each.name, each.help, each.usage, names_user(each), any_number, run_listing});
+  for (const Listing& each : listings()) {
+    if (each.is_of_streams != of_streams) continue;
+    const bool lacks_vhost = each.heading.contains("{vhost}") && each.usage == "[COLUMN...]";
+    all.push_back({each.name, each.help, lacks_vhost ? "[-p VHOST] [COLUMN...]" : each.usage,
+                   names_user(each), any_number, run_listing});
+  }
   return all;
 }
 

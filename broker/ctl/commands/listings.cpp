@@ -378,9 +378,18 @@ Listing list_node_auth_attempt_stats() {
       }};
 }
 
+// For listings that cover all virtual hosts unless one is named.
+void keep_named_vhost(const Options& options, Listing& listing) {
+  if (!options.value("--vhost")) return;
+  listing.keeps = [&options](const json::value& row) {
+    return display_text(row, "vhost") == options.vhost;
+  };
+}
+
 Listing shovel_status() {
   return {"shovel_status",
-          {"Lists the shovels and their states", "name state"},
+          {"Lists the shovels and their states", "name state",
+           "Without -p, it lists those of all virtual hosts."},
           "Shovel status of node {node}",
           "/api/shovels",
           {"name", "vhost", "type", "state", "node", "source", "source_protocol", "source_queue",
@@ -407,14 +416,16 @@ Listing shovel_status() {
            {"forwarded"},
            {"pending"},
            {"remaining"},
-           {"remaining_unacked"}}};
+           {"remaining_unacked"}},
+          "[-p VHOST] [COLUMN...]",
+          keep_named_vhost};
 }
 
 Listing federation_status() {
   return {"federation_status",
           {"Lists the federation links of the whole cluster", "--only-down name upstream error",
            "The column 'backlog' counts the messages that wait upstream, and 'rate' those that "
-           "the link transfers per second."},
+           "the link transfers per second. Without -p, it lists those of all virtual hosts."},
           "Listing federation links ...",
           "/api/federation-links",
           {"id", "vhost", "type", "exchange", "queue", "upstream", "upstream_exchange",
@@ -442,8 +453,9 @@ Listing federation_status() {
            {"last_changed", "timestamp"},
            {"error"},
            {"last_error"}},
-          "[--only-down] [COLUMN...]",
+          "[-p VHOST] [--only-down] [COLUMN...]",
           [](const Options& options, Listing& listing) {
+            keep_named_vhost(options, listing);
             if (!options.has("--only-down")) return;
             listing.heading = "Listing federation links which are down ...";
             listing.path = "/api/federation-links/state/down";

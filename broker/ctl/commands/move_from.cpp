@@ -279,6 +279,8 @@ int move_from(const Options& options) {
                          kafka_plan_of(options, api_at("destination", options.target), grace),
                          migration::migrate_kafka, Bar("offsets"));
   if (options.value("--topics")) return report_usage("--topics needs a kafka:// source");
+  if (options.value("--vhost"))
+    return report_usage("--vhost needs a kafka:// source: end the URI in /VHOST instead");
   return run_migration(options, plan_of(options, grace), migration::migrate, Bar("messages"));
 }
 
@@ -294,7 +296,7 @@ constexpr Command move_from_table[] = {
           "For Kafka, write kafka://HOST:PORT, or with TLS and a login "
           "kafkas://USER:PASSWORD@HOST:PORT?sasl=MECHANISM instead. Its topics go into the virtual "
           "host of --vhost."),
-     "[--http URL] [--to URI] [--window N] [--grace N] [--whole-ttl] [--no-wait] "
+     "[-p VHOST] [--http URL] [--to URI] [--window N] [--grace N] [--whole-ttl] [--no-wait] "
      "[--read-as PROTOCOL] [--mqtt URI] [--retained-topics FILE] [--stream-port PORT] "
      "[--source-password-file FILE] [--dry-run] [--force] [--allow-degraded] [--save-to DIR] "
      "[--topics PATTERN] URI",

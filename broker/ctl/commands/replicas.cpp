@@ -19,13 +19,16 @@ json::object one_queue(const Options& options) {
       {"vhost", options.vhost}, {"queue", options.arguments[0]}, {"node", options.arguments[1]}};
 }
 
-bool asks_for_listener(const Options& options) {
-  return options.value("--membership") == "non_voter";
+constexpr char only_voters[] =
+    "non-voting members are not supported: --membership takes voter or promotable";
+
+bool asks_for_voter(const Options& options) {
+  const std::string kind = options.value("--membership").value_or("voter");
+  return kind == "voter" || kind == "promotable";
 }
 
 int add_member(const Options& options) {
-  if (asks_for_listener(options))
-    return report_usage("non-voting members are not supported: omit --membership");
+  if (!asks_for_voter(options)) return report_usage(only_voters);
   say(options,
       fmt::format("Adding a replica of queue {}, and of the other queues in its group, on {} ...",
                   options.arguments[0], options.arguments[1]));
@@ -41,8 +44,7 @@ int delete_member(const Options& options) {
 }
 
 int grow(const Options& options) {
-  if (asks_for_listener(options))
-    return report_usage("non-voting members are not supported: omit --membership");
+  if (!asks_for_voter(options)) return report_usage(only_voters);
   const std::string &node = options.arguments[0], &strategy = options.arguments[1];
   if (strategy != "all" && strategy != "even") return report_usage("grow takes NODE all|even");
   say(options, fmt::format("Growing {} queues on {} ...", strategy, node));

@@ -55,6 +55,8 @@ bool has_stored_offset(const json::value& offsets, const std::string& consumer) 
 }
 
 int reset_offset(Options options) {
+  if (!options.arguments.empty() && (options.value("--stream") || options.value("--reference")))
+    return report_usage("give either STREAM CONSUMER OFFSET, or --stream and --reference");
   json::object body;
   // With RabbitMQ's syntax, a stored offset becomes 0, and a tracked one the stream's first.
   if (const auto stream = options.value("--stream"), tag = options.value("--reference");

@@ -224,7 +224,10 @@ def test_warrenctl_accepts_the_arguments_of_the_job(production: Json, command: s
     cron = production[f"CronJob/mq-{command}"]["spec"]
     assert cron["suspend"] == (command == "restore")
     [container] = cron["jobTemplate"]["spec"]["template"]["spec"]["containers"]
-    subprocess.run([tools.BUILD / "broker/warrenctl", "--dry-run", *container["args"]], check=True)
+    done = subprocess.run([tools.BUILD / "broker/warrenctl", "--port", "1", *container["args"]],
+                          capture_output=True, text=True, check=False)
+    # Only the node, or the folder with the backups, is missing.
+    assert done.returncode == {"backup": 69, "restore": 65}[command], done.stderr
 
 
 def test_the_service_monitor_names_a_port_of_the_headless_service(production: Json) -> None:

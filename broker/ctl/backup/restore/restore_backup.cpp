@@ -58,6 +58,14 @@ class RestoreRun {
     if (done && !is_resumed_) done = is_partial() ? check_destinations() : check_cluster_is_new();
     if (done && !is_resumed_) done = check_batches(options_, *records_, without_batches_);
     if (!done) return std::unexpected(done.error());
+    if (options_.has("--dry-run")) {
+      std::ranges::for_each(plan_.warnings, warn_of_restore);
+      if (entry_.replaces_topic)
+        warn_of_restore(
+            "an existing topic of this name would be replaced. Its records would move to another "
+            "topic");
+      return Restored{.backup = name_, .queues = visible_queues()};
+    }
     if (done = write(); !done) return incomplete(done.error());
     if (done = definitions_.delete_default_users(DefinitionWriter::Whose::caller); !done)
       arrivals_.losses.push_back("warrenctl " + done.error().text +
@@ -79,6 +87,13 @@ class RestoreRun {
   bool is_partial() const { return selection_.vhost.has_value(); }
   bool is_resumable() const { return entry_.id != 0; }
 
+  std::size_t visible_queues() const {
+    std::set<std::size_t> targets;
+    for (const auto& [id, to] : plan_.destinations)
+      if (!to.is_hidden) targets.insert(to.target);
+    return targets.size();
+  }
+
   Checked<> announce(const json::object& manifest) const {
     const auto target = describe_cluster(options_);
     if (!target) return std::unexpected(target.error());
@@ -90,8 +105,9 @@ class RestoreRun {
       if (options_.quiet || is_for_programs(options_.formatter))
         warn_of_restore("restoring backup " + backup);
     }
-    say(options_, fmt::format("{} backup {} ...",
-                              is_resumed_ ? "Resuming the restore of" : "Restoring", backup));
+    const char* action = is_resumed_ ? "Resuming the restore of" : "Restoring";
+    if (options_.has("--dry-run")) action = "Dry run of restoring";
+    say(options_, fmt::format("{} backup {} ...", action, backup));
     return {};
   }
 
@@ -362,7 +378,7 @@ Checked<> abandon_restore(const Options& options, const Selection& selection) {
   if (!journal->unfinished())
     return failure(
         "no restore with these options is unfinished: give those of the interrupted one");
-  return journal->discard();
+  return options.has("--dry-run") ? Checked<>() : journal->discard();
 }
 
 Checked<Restored> restore_backup(const Options& options, const Folder& folder,

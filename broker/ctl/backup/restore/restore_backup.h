@@ -1,6 +1,7 @@
 // Restores a backup, or a part of it, through the HTTP API of a running cluster. It checks the
 // target and every file that it needs before it changes anything. It resumes an unfinished restore
-// of the same selection, and continues by itself after a failover.
+// of the same selection, and continues by itself after a failover. With --dry-run, both functions
+// return after their checks.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +14,7 @@ namespace warren::ctl::backup {
 
 struct Restored {
   std::string backup;
-  std::uint64_t messages = 0, expired = 0, paused_shovels = 0;
+  std::uint64_t messages = 0, expired = 0, paused_shovels = 0, queues = 0;
 };
 
 // Forgets an unfinished restore, and so unlocks its topics. What it has written stays.
