@@ -7,6 +7,18 @@
 # or RELEASE-warren if this chart is a dependency.
 fullnameOverride: ""
 
+# Added to all objects and pods, but not to selectors and volume claims.
+commonLabels: {}
+
+# The account of the nodes and the backups. It needs no role, and its token is not mounted.
+serviceAccount:
+  # Then name pull secrets in imagePullSecrets, because those of the default account do not apply.
+  create: false
+  # Empty: NAME if the chart creates it, and otherwise the namespace's default account.
+  name: ""
+  # For an account that the chart creates.
+  annotations: {}
+
 # 3 or more. 1 is for development, and tolerates no failure.
 replicas: 3
 
@@ -58,6 +70,8 @@ kafka:
     firstNodePort: 30920
     # For LoadBalancer: the networks that may connect. Empty: all.
     sourceRanges: []
+    # As under service.
+    externalTrafficPolicy: ""
     # $(POD_NAME) in a value is replaced.
     annotations: {}
 
@@ -98,6 +112,10 @@ tls:
 
 service:
   type: ClusterIP
+  # For LoadBalancer: the networks that may connect, such as 10.0.0.0/8. Empty: all.
+  sourceRanges: []
+  # For LoadBalancer and NodePort: Cluster, or Local, which preserves the clients' addresses.
+  externalTrafficPolicy: ""
   annotations: {}
   # false: the HTTP API and the web UI get a ClusterIP Service of their own, NAME-management.
   management: true
@@ -136,6 +154,12 @@ networkPolicy:
 serviceMonitor:
   enabled: false
   interval: 15s
+  labels: {}
+
+# The shipped alerts, for the Prometheus Operator. They cover every cluster that Prometheus scrapes,
+# so enable them in only one release.
+prometheusRule:
+  enabled: false
   labels: {}
 
 backup:

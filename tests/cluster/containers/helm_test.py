@@ -22,6 +22,7 @@ Render = Callable[..., Json]
 TLS = {"nodes": {"secretName": "warren-nodes-tls"}, "clients": {"secretName": "warren-server-tls"}}
 SHOP = {"namespaceSelector": {"matchLabels": {"team": "shop"}}}
 ZONES = {"topologyKey": "zone", "maxSkew": 1, "whenUnsatisfiable": "DoNotSchedule"}
+MONITORING = {"serviceMonitor": {"enabled": True}, "prometheusRule": {"enabled": True}}
 PRODUCTION: Json = {
     "replicas": 5, "storage": {"size": "1Ti", "className": "fast"},
     "resources": {"limits": {"memory": "4Gi"}}, "imagePullSecrets": [{"name": "registry"}],
@@ -88,7 +89,7 @@ def comparable(objects: Json) -> Json:
     return dict(json.loads(text, object_hook=normalize))
 
 
-@pytest.mark.parametrize("values", [{}, PRODUCTION | {"serviceMonitor": {"enabled": True}}])
+@pytest.mark.parametrize("values", [{}, PRODUCTION | MONITORING])
 def test_lint_finds_nothing(values: Json) -> None:
     done = helm(values, "lint", "--strict")
     assert done.returncode == 0, done.stdout + done.stderr
@@ -122,6 +123,11 @@ def test_it_equals_the_manifests(render: Render, decode: Any, tls: bool) -> None
     ({"tls": {"clients": {"closePlainPorts": True}}}, "/tls/clients/secretName"),
     ({"networkPolicy": {"clients": []}}, "/networkPolicy/clients"),
     ({"networkPolicy": {"metrics": None}}, "'metrics'"),
+    ({"commonLabels": {"app.kubernetes.io/name": "x"}}, "/commonLabels"),
+    ({"serviceAccount": {"annotations": {"a": "b"}}}, "/serviceAccount/annotations"),
+    ({"service": {"type": "NodePort", "sourceRanges": ["10.0.0.0/8"]}}, "/service/sourceRanges"),
+    ({"service": {"type": "LoadBalancer", "sourceRanges": ["office"]}}, "/service/sourceRanges"),
+    ({"service": {"externalTrafficPolicy": "Local"}}, "/service/externalTrafficPolicy"),
     ({"backup": {"keep": 0}}, "/backup/keep"),
     ({"backup": {"schedule": "daily"}}, "/backup/schedule"),
     ({"fullnameOverride": "x" * 45}, "44 characters"),
@@ -254,7 +260,8 @@ def test_the_immutable_fields_are_those_of_the_first_chart(render: Render, versi
 
 def test_the_values_of_the_first_chart_can_be_reused(render: Render) -> None:
     """With --reuse-values, later values have no defaults."""
-    later = dict.fromkeys(["scaleDown", "zoneLookup", "assignedUid", "podSecurityContext"])
+    later = dict.fromkeys(["scaleDown", "zoneLookup", "assignedUid", "podSecurityContext",
+                           "commonLabels", "serviceAccount", "prometheusRule"])
     options = ("warren", "--kube-version", "1.34.0")
     assert render(later | {"service": {"management": None}}, *options) == render({}, *options)
 
@@ -365,3 +372,90 @@ def test_management_can_stay_off_a_load_balancer(render: Render) -> None:
         ("LoadBalancer", {5671, 5672}), ("ClusterIP", {15671, 15672})]
     job = objects["CronJob/warren-backup"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
     assert variables_of(job["containers"][0])["WARREN_NODE"] == "https://warren-management:15671"
+
+
+def pods_of(objects: Json) -> list[Json]:
+    """Those of the nodes, the backup and the hook."""
+    return [owner["spec"]["template"] for owner in (
+        objects["StatefulSet/warren"], objects["CronJob/warren-backup"]["spec"]["jobTemplate"],
+        hook_of(objects))]
+
+
+def test_common_labels_reach_all_objects_and_pods_but_no_immutable_field(render: Render) -> None:
+    values = PRODUCTION | {"protocols": ["kafka"], "kafka": {"external": {"type": "NodePort"}},
+                           "serviceAccount": {"create": True}, "zoneLookup": "always",
+                           "clusterSecret": {}}
+    plain, labelled = render(values), render(values | {"commonLabels": {"cost": "7"}})
+    for one in (*labelled.values(), *pods_of(labelled)):
+        assert one["metadata"]["labels"]["cost"] == "7", one["metadata"]
+    for name, field in (("StatefulSet/warren", "selector"), ("Service/warren", "selector"),
+                        ("StatefulSet/warren", "volumeClaimTemplates")):
+        assert labelled[name]["spec"][field] == plain[name]["spec"][field]
+    monitoring = helm(MONITORING | {"commonLabels": {"cost": "7"}}, "template", "--show-only",
+                      "templates/service-monitor.yaml", "-s", "templates/prometheus-rule.yaml")
+    assert monitoring.stdout.count('"cost":"7"') == 2
+
+
+@pytest.mark.parametrize(("account", "created", "used"), [
+    ({}, [], [None, None, None]),
+    ({"create": True}, ["warren"], ["warren", "warren", None]),
+    ({"create": True, "name": "mq"}, ["mq"], ["mq", "mq", None]),
+    ({"name": "mq"}, [], ["mq", "mq", "mq"]),
+])
+def test_pods_use_an_account_that_exists_when_they_start(
+        render: Render, account: Json, created: list[str], used: list[str | None]) -> None:
+    objects = render({"serviceAccount": account, "backup": {"claimName": "backups"}})
+    assert [name for name in ("warren", "mq") if f"ServiceAccount/{name}" in objects] == created
+    assert [pod["spec"].get("serviceAccountName") for pod in pods_of(objects)] == used
+    assert not any(pod["spec"]["automountServiceAccountToken"] for pod in pods_of(objects))
+
+
+def test_load_balancers_get_their_sources_and_their_traffic_policy(render: Render) -> None:
+    balancer = {"type": "LoadBalancer", "sourceRanges": ["10.0.0.0/8", "fd00::/8"],
+                "externalTrafficPolicy": "Local"}
+    objects = render({"service": balancer | {"management": False}, "protocols": ["kafka"],
+                      "kafka": {"external": balancer | {"host": "$(POD_NAME).example.com"}}})
+    for name in ("warren", "warren-0-kafka"):
+        spec = objects[f"Service/{name}"]["spec"]
+        assert spec["loadBalancerSourceRanges"] == balancer["sourceRanges"]
+        assert spec["externalTrafficPolicy"] == "Local"
+    assert "externalTrafficPolicy" not in objects["Service/warren-management"]["spec"]
+
+
+def test_the_packaged_chart_has_the_shipped_alerts(tmp_path: Path) -> None:
+    shipped = tools.ROOT / "deploy/monitoring/alerts.yml"
+    assert (CHART / "alerts.yml").resolve() == shipped
+    subprocess.run([conda_forge.helm(), "package", CHART, "--destination", tmp_path], check=True)
+    [package] = tmp_path.glob("*.tgz")
+    text = helm(MONITORING, "template", "--show-only", "templates/prometheus-rule.yaml",
+                chart=package).stdout
+    assert "kind: PrometheusRule" in text and "{{ $labels.instance }}" in text
+    assert re.findall(r"alert: (\w+)", text) == re.findall(r"alert: (\w+)", shipped.read_text())
+
+
+@pytest.mark.parametrize(("template_has_tls", "pods_have_tls", "values", "is_refused"), [
+    (False, False, {"replicas": 5, "tls": TLS}, True),
+    (True, False, {"replicas": 5, "tls": TLS}, True),
+    (True, True, {"replicas": 5, "tls": TLS}, False),
+    (False, False, {"replicas": 3, "tls": TLS}, False),
+    (False, False, {"replicas": 5}, False),
+    (False, False, {"replicas": 5, "tls": {"nodes": {"secretName": "a", "mode": "both"}}}, False),
+])
+def test_pods_that_need_tls_are_not_added_to_pods_without_it(
+        render: Render, tmp_path: Path, template_has_tls: bool, pods_have_tls: bool, values: Json,
+        is_refused: bool) -> None:
+    """In this copy of the chart, `lookup` is replaced by the objects of an installed release."""
+    def installed(has_tls: bool) -> Any:
+        return render({"tls": TLS if has_tls else {}})["StatefulSet/warren"]
+
+    chart = Path(shutil.copytree(CHART, tmp_path / "warren"))
+    (chart / "installed.json").write_text(json.dumps({
+        "StatefulSet": {"warren": installed(template_has_tls)},
+        "Pod": {"warren-1": installed(pods_have_tls)["spec"]["template"]}}))
+    helpers = chart / "templates/_helpers.tpl"
+    helpers.write_text(re.sub(
+        r'lookup "\S+" ("\w+") \S+ (\$name|\(printf "%s-%d" \$name \.\))',
+        r'dig \1 \2 dict ($.Files.Get "installed.json" | fromJson)', helpers.read_text()))
+    done = helm(values, "template", "warren", chart=chart)
+    assert (done.returncode != 0) == is_refused, done.stderr
+    assert ("turn on tls.nodes with replicas: 3" in done.stderr) == is_refused

@@ -35,6 +35,23 @@ templates must accept their absence.
 {app.kubernetes.io/name: {{ include "warren.name" . }}}
 {{- end }}
 
+{{/* Not for selectors and claim templates, which cannot be changed. */}}
+{{- define "warren.objectLabels" -}}
+{{ merge (include "warren.labels" . | fromYaml) (.Values.commonLabels | default dict) | toJson }}
+{{- end }}
+
+{{/* For the pods of a job. Arguments: the root context, and the suffix of the name. */}}
+{{- define "warren.jobLabels" -}}
+{{- $name := printf "%s-%s" (include "warren.name" (first .)) (last .) -}}
+{{ merge (dict "app.kubernetes.io/name" $name) ((first .).Values.commonLabels | default dict) | toJson }}
+{{- end }}
+
+{{/* Empty: the namespace's default account. */}}
+{{- define "warren.serviceAccount" -}}
+{{- $account := .Values.serviceAccount | default dict }}
+{{- if $account.name }}{{ $account.name }}{{ else if $account.create }}{{ include "warren.name" . }}{{ end }}
+{{- end }}
+
 {{- define "warren.userSecret" -}}
 {{ .Values.defaultUser.secretName | default (print (include "warren.name" .) "-default-user") }}
 {{- end }}
@@ -117,6 +134,27 @@ that has left is not ready.
 {{- if and (eq .type "Ready") (eq .status "True") }}
 {{- fail (printf "before you lower replicas, run: warrenctl leave warren@%s.%s-nodes" $pod $name) }}
 {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+A node with an empty volume enforces TLS at once, so it cannot join nodes that have none. A rollout
+replaces those only after the new pods are ready, and would wait for ever.
+*/}}
+{{- define "warren.checkTlsScaleUp" -}}
+{{- $name := include "warren.name" . }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $count := dig "spec" "replicas" 0 $installed | int }}
+{{- if and (gt $count 0) (gt (int .Values.replicas) $count) }}
+{{- $pods := list $installed.spec.template }}
+{{- range until $count }}
+{{- $pods = append $pods (lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name .)) }}
+{{- end }}
+{{- range compact $pods }}
+{{- if not (contains `"WARREN_CLUSTER_TLS"` (toJson .spec.containers)) }}
+{{- fail (printf "new pods with TLS cannot join nodes without it: turn on tls.nodes with replicas: %d, wait for the rollout, and then raise replicas" $count) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -17,7 +17,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ $name }}-{{ $command }}
-  labels: {{ include "warren.labels" $ }}
+  labels: {{ include "warren.objectLabels" $ }}
 spec:
   {{- if eq $command "backup" }}
   schedule: {{ quote $backup.schedule }}
@@ -35,9 +35,12 @@ spec:
       template:
         metadata:
           {{- /* Not the nodes' label, which the Services and the disruption budget select. */}}
-          labels: {app.kubernetes.io/name: {{ $name }}-backup}
+          labels: {{ include "warren.jobLabels" (list $ "backup") }}
         spec:
           {{- include "warren.pod" $ | nindent 10 }}
+          {{- with include "warren.serviceAccount" $ }}
+          serviceAccountName: {{ quote . }}
+          {{- end }}
           restartPolicy: Never
           containers:
             - name: {{ $command }}

@@ -8,7 +8,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $name }}
-  labels: {{ include "warren.labels" . }}
+  labels: {{ include "warren.objectLabels" . }}
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -16,6 +16,6 @@ kind: Secret
 type: kubernetes.io/service-account-token
 metadata:
   name: {{ $name }}
-  labels: {{ include "warren.labels" . }}
+  labels: {{ include "warren.objectLabels" . }}
   annotations: {kubernetes.io/service-account.name: {{ $name }}}
 {{- end }}

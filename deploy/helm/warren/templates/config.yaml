@@ -58,6 +58,9 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}-config
+  {{- with .Values.commonLabels }}
+  labels: {{ toJson . }}
+  {{- end }}
 data:
   warren.conf: |
     {{- if $looksUpZone }}

@@ -8,7 +8,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $pod }}-kafka
-  labels: {{ include "warren.labels" $ }}
+  labels: {{ include "warren.objectLabels" $ }}
   {{- with $external.annotations }}
   annotations: {{ toJson . | replace "$(POD_NAME)" $pod }}
   {{- end }}
@@ -18,6 +18,9 @@ spec:
   selector: {{ merge (dict "statefulset.kubernetes.io/pod-name" $pod) (include "warren.labels" $ | fromYaml) | toJson }}
   {{- with $external.sourceRanges }}
   loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+  {{- with $external.externalTrafficPolicy }}
+  externalTrafficPolicy: {{ . }}
   {{- end }}
   ports:
     - name: kafka-external

@@ -3,7 +3,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "warren.name" . }}
-  labels: {{ include "warren.labels" . }}
+  labels: {{ include "warren.objectLabels" . }}
 spec:
   podSelector:
     matchLabels: {{ include "warren.labels" . }}

@@ -3,7 +3,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "warren.name" . }}
-  labels: {{ include "warren.labels" . }}
+  labels: {{ include "warren.objectLabels" . }}
 spec:
   {{- /* A queue has three replicas, however many pods there are. */}}
   maxUnavailable: 1

@@ -9,11 +9,16 @@ activeDeadlineSeconds: {{ add $timeout 300 }}
 ttlSecondsAfterFinished: 600
 template:
   metadata:
-    labels: {app.kubernetes.io/name: {{ $name }}-scale-down}
+    labels: {{ include "warren.jobLabels" (list . "scale-down") }}
     {{- /* A sidecar would keep the Job from completing. */}}
     annotations: {sidecar.istio.io/inject: "false", linkerd.io/inject: disabled}
   spec:
     {{- include "warren.pod" . | nindent 4 }}
+    {{- /* The hook runs before the upgrade that creates the chart's account. */}}
+    {{- $account := .Values.serviceAccount | default dict }}
+    {{- if and $account.name (not $account.create) }}
+    serviceAccountName: {{ quote $account.name }}
+    {{- end }}
     restartPolicy: Never
     containers:
       - name: scale-down
@@ -61,7 +66,7 @@ kind: Job
 metadata:
   {{- /* `kubectl apply` treats a hook as an ordinary Job, whose template cannot be changed. */}}
   name: {{ include "warren.name" . }}-scale-{{ sha256sum $job | trunc 8 }}
-  labels: {{ include "warren.labels" . }}
+  labels: {{ include "warren.objectLabels" . }}
   annotations:
     helm.sh/hook: pre-upgrade,pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded

@@ -3,7 +3,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "warren.name" . }}
-  labels: {{ merge (include "warren.labels" . | fromYaml) .Values.serviceMonitor.labels | toJson }}
+  labels: {{ merge (include "warren.labels" . | fromYaml) .Values.serviceMonitor.labels (.Values.commonLabels | default dict) | toJson }}
 spec:
   selector:
     matchLabels: {{ include "warren.labels" . }}

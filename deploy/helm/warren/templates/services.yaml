@@ -14,7 +14,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "warren.name" . }}-nodes
-  labels: {{ include "warren.labels" . }}
+  labels: {{ include "warren.objectLabels" . }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -31,12 +31,18 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "warren.name" . }}
-  labels: {{ include "warren.labels" . }}
+  labels: {{ include "warren.objectLabels" . }}
   {{- with .Values.service.annotations }}
   annotations: {{ toJson . }}
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
+  {{- with .Values.service.sourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+  {{- with .Values.service.externalTrafficPolicy }}
+  externalTrafficPolicy: {{ . }}
+  {{- end }}
   selector: {{ include "warren.labels" . }}
   ports:
     {{- include "warren.servicePorts" $ports | trim | nindent 4 }}
@@ -46,7 +52,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "warren.managementService" . }}
-  labels: {{ include "warren.labels" . }}
+  labels: {{ include "warren.objectLabels" . }}
 spec:
   type: ClusterIP
   selector: {{ include "warren.labels" . }}

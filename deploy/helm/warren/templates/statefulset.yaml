@@ -5,6 +5,9 @@
 {{- if not (include "warren.hasScaleDownHook" .) }}
 {{- include "warren.checkScaleDown" . }}
 {{- end }}
+{{- if and .Values.tls.nodes.secretName (eq .Values.tls.nodes.mode "only") }}
+{{- include "warren.checkTlsScaleUp" . }}
+{{- end }}
 {{- $name := include "warren.name" . }}
 {{- $labels := include "warren.labels" . }}
 {{- $tls := .Values.tls }}
@@ -19,7 +22,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
-  labels: {{ $labels }}
+  labels: {{ include "warren.objectLabels" . }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ .Values.replicas }}
@@ -30,10 +33,13 @@ spec:
     matchLabels: {{ $labels }}
   template:
     metadata:
-      labels: {{ merge (fromYaml $labels) .Values.podLabels | toJson }}
+      labels: {{ merge (fromYaml $labels) .Values.podLabels (.Values.commonLabels | default dict) | toJson }}
       annotations: {{ mergeOverwrite $annotations .Values.podAnnotations | toJson }}
     spec:
       {{- include "warren.pod" . | nindent 6 }}
+      {{- with include "warren.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       terminationGracePeriodSeconds: {{ add (div (include "warren.shutdownTimeoutMs" .) 1000) 20 }}
       affinity:
         podAntiAffinity:
