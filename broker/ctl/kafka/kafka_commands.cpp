@@ -7,6 +7,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
+#include <cstddef>
 #include <span>
 #include <string>
 #include <string_view>
@@ -81,6 +82,26 @@ int show_kafka_topic(const Options& options) {
     for (const auto& [name, value] : *settings)
       table.rows.push_back({boost::json::value(name), value});
   return show(options, table);
+}
+
+int configure_kafka_topic(const Options& options) {
+  boost::json::object settings;
+  for (std::size_t i = 1; i < options.arguments.size(); ++i) {
+    const std::string& setting = options.arguments[i];
+    const std::size_t equals = setting.find('=');
+    if (equals == 0 || equals == std::string::npos)
+      return report_usage(fmt::format("'{}' must have the form NAME=VALUE", setting));
+    const std::string value = setting.substr(equals + 1);
+    settings[setting.substr(0, equals)] =
+        value.empty() ? boost::json::value() : boost::json::value(value);
+  }
+  say(options, fmt::format(R"(Configuring Kafka topic "{}" in vhost "{}" ...)", options.argument(0),
+                           options.vhost));
+  const Call call{"POST",
+                  path_of(kafka_topics_path, {options.vhost, options.argument(0), "settings"}),
+                  boost::json::serialize(boost::json::object{{"settings", std::move(settings)}})};
+  const Answer changed = request(options, call, no_kafka_object(options, "topic"));
+  return changed ? exit_ok : changed.error();
 }
 
 int list_kafka_groups(const Options& options) {
@@ -161,6 +182,11 @@ constexpr auto kafka_command_table = std::to_array<Command>({
     {"show_kafka_topic",
      Help("Shows the partitions of a topic, with their leaders and offsets", "-p shop orders"),
      "[-p VHOST] [--settings] TOPIC", 1, 1, show_kafka_topic},
+    {"configure_kafka_topic",
+     Help("Changes settings of a topic", "-p shop orders retention.bytes=1000000000",
+          "An empty VALUE restores the default, and other settings stay. A lower retention deletes "
+          "records at once."),
+     "[-p VHOST] TOPIC NAME=VALUE...", 2, any_number, configure_kafka_topic, Prints::nothing},
     {"list_kafka_groups",
      Help("Lists Kafka's consumer groups, with their state and lag", "-p shop --topic orders",
           "PATTERN is a regular expression for names, and ignores case."),
