@@ -321,7 +321,7 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
     machine_.touch(touch.session, touch.queue, applied.queues);
   apply_early_facts(*entry, machine_, applied.queues);
   machine_.release_due(stamp_, applied.queues);
-  machine_.streams().aborts().resume(index, applied.queues);
+  machine_.streams().resume_aborts(index, applied.queues);
   auto contents = std::make_shared<EntryContents>();
   contents->term = term;
   contents->bytes = raft::uncompressed_size(*data);

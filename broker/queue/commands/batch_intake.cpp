@@ -65,8 +65,10 @@ Outcome BatchIntake::enqueue(const Enqueue& command, Effects& effects) {
   if (!omitted) return refuse(omitted.error());
   if (ends_transaction) {
     const bool was_open = end_transaction(*header, *record, sequenced_producers_, command.stamp);
-    if (!header->commits || !was_open)
+    if (!header->commits || !was_open) {
       streams_.aborts().step(*record, command.message.entry, effects);
+      streams_.update_timer(*record);
+    }
     queues_.mark_changed(record->id);
     if (!was_open) return store_nothing({OutcomeCode::ok, only_duplicates});
   } else if (header->sequence && command.restored == nullptr) {

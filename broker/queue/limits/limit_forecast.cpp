@@ -5,6 +5,7 @@
 
 #include "broker/queue/dispatch/dispatch_context.h"
 #include "broker/queue/filling.h"
+#include "broker/queue/stream/size_limit.h"
 
 namespace warren::queue {
 
@@ -72,6 +73,7 @@ void LimitForecaster::forecast_expiry(const DispatchContext& context, const Queu
 void LimitForecaster::begin_stream(const DispatchContext& context, const QueueRecord& record) {
   is_stream_ = true;
   has_timers_ = context.machine.has_stream_timers();
+  has_size_timer_ = has_timers_ && has_size_timer(record);
   forecast_.messages = count_ = record.messages.size();
   bytes_ = record.messages.octets();
   if (count_ == 0) return;
@@ -121,12 +123,13 @@ bool LimitForecaster::visit_ready(const Message& message) {
   return true;
 }
 
-// A stream keeps its newest message. Only its age limit has a timer.
+// A stream keeps its newest message.
 bool LimitForecaster::visit_in_stream(const log::Row& row) {
   const bool is_too_old = age_limit_.excludes(row);
   const std::uint32_t records = row.stored_records();
   if (count_ <= records || (!is_too_old && !is_over_limit())) return false;
-  (is_too_old && has_timers_ ? forecast_.removed : forecast_.removed_on_publish) += records;
+  const bool goes_at_once = is_too_old ? has_timers_ : has_size_timer_;
+  (goes_at_once ? forecast_.removed : forecast_.removed_on_publish) += records;
   count_ -= records;
   bytes_ -= std::min<std::uint64_t>(bytes_, row.size);
   return true;
@@ -141,7 +144,8 @@ LimitForecast LimitForecaster::forecast() const {
     left -= aged;
     const std::uint64_t average = std::max<std::uint64_t>(bytes_ / count_, 1);
     const std::uint64_t fitting = std::min(limits_.max_length, limits_.max_bytes / average);
-    (is_stream_ ? result.removed_on_publish : result.removed) += left - std::min(left, fitting);
+    const bool waits = is_stream_ && !has_size_timer_;
+    (waits ? result.removed_on_publish : result.removed) += left - std::min(left, fitting);
     result.is_estimate = true;
   }
   // The size of the next message is not known, nor what consumers will take or return first.

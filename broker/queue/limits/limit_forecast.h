@@ -68,7 +68,7 @@ class LimitForecaster {
   LimitForecast forecast_;
   std::uint64_t count_ = 0, bytes_ = 0;  // of the ready messages that are left
   std::optional<Ordinal> next_;          // none: complete
-  bool is_stream_ = false, has_timers_ = false, has_consumers_ = false;
+  bool is_stream_ = false, has_timers_ = false, has_size_timer_ = false, has_consumers_ = false;
   Ordinal aged_below_;  // an estimate, for the rows that were not visited
   AgeLimit age_limit_;  // in a stream
 };

@@ -208,6 +208,12 @@ Outcome Machine::apply(const log::TransactionOpening& opening) {
                           state_->now);
 }
 
+void Machine::apply(const LedgerFacts& facts) {
+  state_->queues.apply(facts);
+  for (const LedgerOpening& opening : facts.openings)
+    if (const QueueRecord* record = find(opening.queue)) state_->streams.update_timer(*record);
+}
+
 Outcome Machine::add_part(UploadKey upload, const BodyPart& part, Effects&) {
   state_->bodies.add_part(upload, part);
   return {};

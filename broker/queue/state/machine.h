@@ -120,7 +120,7 @@ class Machine {
   Outcome restore_deduplication(QueueId id, std::string_view slice, const TimeShift& shift);
   Outcome apply(const ProducerCommand& command) { return command.apply(state_->queues); }
   Outcome apply(const log::TransactionOpening& opening);
-  void apply(const LedgerFacts& facts) { state_->queues.apply(facts); }
+  void apply(const LedgerFacts& facts);
   // For trims, restored bounds, pages and the steps of aborts.
   StreamLog& streams() { return state_->streams; }
   // See StreamCleaning.
@@ -183,7 +183,7 @@ class Machine {
   bool names_entry(EntryIndex entry) const { return live_entries().references(entry) != 0; }
   // A leader whose catalog is older than this must not apply its policies.
   CatalogIndex policies_at() const { return state_->policies_at; }
-  // When release_due() or StreamAborts::resume() next has work.
+  // When release_due() or StreamLog::resume_aborts() next has work.
   std::optional<Stamp> next_due() const;
   bool has_stream_timers() const { return state_->streams.has_timers(); }
   std::size_t memory_bytes() const;

@@ -51,9 +51,9 @@ void StreamAborts::step(QueueRecord& record, EntryIndex entry, Effects& effects)
   update(record);
 }
 
-void StreamAborts::resume(EntryIndex entry, Effects& effects) {
-  while (has_work() && has_budget(entry, resumed_pages_per_entry))
-    step(*queues_.find(*streams_.begin()), entry, effects);
+QueueRecord* StreamAborts::next_to_resume(EntryIndex entry) {
+  if (!has_work() || !has_budget(entry, resumed_pages_per_entry)) return nullptr;
+  return queues_.find(*streams_.begin());
 }
 
 void StreamAborts::update(const QueueRecord& record) {

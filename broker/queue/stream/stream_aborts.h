@@ -20,8 +20,8 @@ class StreamAborts {
   // Takes one step, which finishes most aborts. `entry` is the one that is being applied.
   // Once that entry has changed a few pages, the step is left to later ones.
   void step(QueueRecord& record, EntryIndex entry, Effects& effects);
-  // Takes a few steps in the streams that have work left.
-  void resume(EntryIndex entry, Effects& effects);
+  // A stream that has work left. Null if there is none, or if `entry` has done its share.
+  QueueRecord* next_to_resume(EntryIndex entry);
   bool has_work() const { return !streams_.empty(); }
 
   // Call it after a queue was restored, or has gained an abort without a step.

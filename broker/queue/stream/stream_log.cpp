@@ -5,6 +5,7 @@
 
 #include "broker/base/check.h"
 #include "broker/queue/ledger/removals.h"
+#include "broker/queue/stream/size_limit.h"
 #include "broker/queue/stream/stream_rows.h"
 
 namespace warren::queue {
@@ -14,15 +15,6 @@ namespace {
 // A large message or a long pause can put many messages over a limit at once. Dropping them must
 // not block the group, so the rest is dropped by later entries.
 constexpr std::size_t max_drops_per_step = 4096;
-// Transactions without records must not let a stream grow without bound.
-constexpr std::uint64_t max_rows_behind_newest_batch = 10'000;
-
-// Markers do not replace the newest batch, or a large one would be dropped by its own commit.
-bool is_newest_before_markers(const QueueRecord& record, const log::Row& first) {
-  return first.stored_records() > 0 && record.messages.size() == first.stored_records() &&
-         record.messages.rows() <= max_rows_behind_newest_batch &&
-         last_row(record).value_or(first).kind == log::RowKind::marker;
-}
 
 }  // namespace
 
@@ -94,8 +86,6 @@ void StreamLog::compact(QueueRecord& record, const Message& newest, Stamp now, E
 std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& effects) {
   const Retention& retention = *record.settings->stream;
   const AgeLimit age_limit(record, retention.max_age_ms, now, has_timers());
-  const std::uint64_t max_bytes = retention.max_octets.value_or(UINT64_MAX);
-  const std::uint64_t max_messages = retention.max_messages.value_or(UINT64_MAX);
   bool trimmed = false;
   std::size_t dropped = trim_tail(record, now, effects);
   if (record.index) dropped += record.index->expire(now, max_drops_per_step, effects);
@@ -104,10 +94,7 @@ std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& 
     const auto first = first_row(record);
     const bool is_newest = record.messages.rows() == 1;
     const bool too_old = age_limit.excludes(*first) && (!is_newest || retention.may_become_empty);
-    const bool too_much =
-        (record.messages.size() > max_messages || record.messages.octets() > max_bytes) &&
-        !is_newest_before_markers(record, *first);
-    const bool is_over_limit = too_old || (too_much && !is_newest);
+    const bool is_over_limit = too_old || must_drop_for_size(record, *first);
     if (!is_over_limit && first->end() > record.stream->first()) break;
     if (has_holds() && holds_.keeps(record.id, first->offset, now, record.messages.octets())) break;
     drop(record, message_of(*first), is_over_limit ? Removal::retention : Removal::deleted,
@@ -221,6 +208,14 @@ void StreamLog::expire(Stamp now, Effects& effects) {
     if (!id) return;
     work += 1 + apply_retention(*queues_.find(*id), now, effects);
     queues_.mark_changed(*id);
+  }
+}
+
+// An abort can change which batch is the newest, and so what the size limit drops.
+void StreamLog::resume_aborts(EntryIndex entry, Effects& effects) {
+  while (QueueRecord* record = aborts_.next_to_resume(entry)) {
+    aborts_.step(*record, entry, effects);
+    timers_.update(*record);
   }
 }
 

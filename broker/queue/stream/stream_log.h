@@ -60,6 +60,8 @@ class StreamLog {
   void remove(const QueueRecord& record, Effects& effects);
   StreamPages& pages() { return pages_; }
   StreamAborts& aborts() { return aborts_; }
+  // Takes a few steps of the unfinished aborts. `entry` is the one that is being applied.
+  void resume_aborts(EntryIndex entry, Effects& effects);
 
   // --- Indexed streams: see StreamIndex.
 
@@ -74,7 +76,7 @@ class StreamLog {
 
   void enable_timers();
   bool has_timers() const { return timers_.enabled(); }
-  // Call it after a queue was configured or restored.
+  // Call it after a queue was configured or restored, its ledger opened, or its rows changed.
   void update_timer(const QueueRecord& record) { timers_.update(record); }
   std::optional<Stamp> next_due() const { return timers_.next_due(); }
   // Does a bounded amount of work. What is left stays due.

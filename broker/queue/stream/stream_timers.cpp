@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "broker/queue/stream/size_limit.h"
 #include "broker/queue/stream/stream_rows.h"
 
 namespace warren::queue {
@@ -27,11 +28,20 @@ std::optional<Stamp> ages_at(const QueueRecord& record) {
   return record.stream->first_run_end().next(*max_age_ms);
 }
 
+// A limit was lowered, or one step could not drop enough.
+bool has_excess_bytes(const QueueRecord& record) {
+  if (record.messages.octets() <= record.settings->stream->max_octets.value_or(UINT64_MAX) ||
+      !has_size_timer(record))
+    return false;
+  const auto first = first_row(record);
+  return first && must_drop_for_size(record, *first);
+}
+
 }  // namespace
 
 std::optional<Stamp> StreamTimers::due_of(const QueueRecord& record) {
   if (!record.stream) return std::nullopt;
-  std::optional<Stamp> due = ages_at(record);
+  std::optional<Stamp> due = has_excess_bytes(record) ? Stamp(1) : ages_at(record);
   if (const auto of_tail = record.tail ? record.tail->next_due() : std::nullopt)
     due = std::min(due.value_or(*of_tail), *of_tail);
   if (const auto of_index = record.index ? record.index->next_deadline() : std::nullopt)

@@ -73,6 +73,17 @@ def test_an_expired_topic_is_empty_and_goes_on_at_its_end(admin, producer, creat
         wait_until(lambda end=end: bounds(admin, topic) == (end, end))
 
 
+def test_a_lowered_size_limit_needs_no_write(cluster, admin, create_topic):
+    """It drops more batches than one log entry may."""
+    topic = create_topic()
+    client = Producer({"bootstrap.servers": cluster.bootstrap_servers(), "batch.num.messages": 1})
+    for _ in range(5000):
+        client.produce(topic, b"record", partition=0)
+    assert client.flush(timing.HANG_S) == 0
+    cluster.ctl(2, "configure_kafka_topic", topic, "retention.bytes=1")
+    wait_until(lambda: bounds(admin, topic) == (4999, 5000), what="all but the newest to go")
+
+
 @pytest.fixture(scope="module")
 def node():
     with KafkaCluster(nodes=1, settings=["kafka.advertised_host=127.0.0.1"]) as cluster:

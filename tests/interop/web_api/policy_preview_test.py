@@ -133,9 +133,7 @@ def test_a_limited_queue_that_may_get_dead_letters_is_an_estimate(vhost: Vhost) 
 def test_streams_and_expiring_queues(vhost: Vhost) -> None:
     vhost.fill("log", [10] * 6, {"x-queue-type": "stream"})
     row = vhost.change("size", policy("log", max_length_bytes=35))["queues"]["log"]
-    assert (row["dropped"], row["dropped_on_publish"], row["accuracy"]) == (0, 3, "estimate")
-    vhost.channel.basic_publish("", "log", b"")
-    assert vhost.lengths() == {"log": 4}
+    assert (row["dropped"], row["dropped_on_publish"], row["accuracy"]) == (3, 0, "exact")
 
     vhost.fill("idle", [1, 1])
     vhost.fill("idle.unused", [])

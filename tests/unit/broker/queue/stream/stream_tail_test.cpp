@@ -145,6 +145,25 @@ TEST_F(TimedStream, BelowLevelThreeNothingIsKeptOrDue) {
   EXPECT_EQ(machine.encoded_group()[0], 4);
 }
 
+TEST_F(TimedStream, FromLevelSixALoweredSizeLimitAppliesWithoutAPublish) {
+  const auto limit_to = [&](std::uint64_t bytes) {
+    apply([&](Machine& one) { one.configure(orders, {.stream = Retention{bytes}}, effects); });
+    wait(2000);
+    check();
+    EXPECT_FALSE(machine.next_due());
+    return record().messages.size();
+  };
+  enable();
+  create({});
+  for (int i = 0; i < 5; ++i)
+    put();
+  EXPECT_EQ(limit_to(35), 5u);
+  apply([](Machine& one) { one.apply(LedgerFacts{{{orders, VhostKey(1)}}, {}}); });
+  wait(2000);
+  EXPECT_EQ(record().messages.size(), 3u);
+  EXPECT_EQ(limit_to(0), 1u);
+}
+
 TEST_F(TimedStream, AnIdleStreamDropsAllButItsNewestMessageByAge) {
   enable();
   create({{}, 5000});
