@@ -3,6 +3,7 @@
 // replicated state, owned by a QueueRecord; pure: any thread, one at a time.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -44,6 +45,8 @@ class StreamBook {
   void trim(Ordinal first);
   // The same, but first() stays: the cleaner has left a gap before that message.
   void trim_times(Ordinal first);
+  // For a restore: the offsets from `first` to the oldest message are a gap that the cleaner left.
+  void extend_back(Ordinal first) { first_ = std::min(first_, first); }
   // Everything below is gone; from here on, everything is there but for gaps.
   Ordinal first() const { return first_; }
   // A message went from among those that are left in `messages`.

@@ -173,6 +173,20 @@ Outcome StreamLog::restore_bounds(QueueId id, Ordinal start, Ordinal end) {
   return {};
 }
 
+// A stream that begins later has lost rows to retention, and its consumers must notice that.
+Outcome StreamLog::restore_leading_gap(QueueId id, log::OffsetRange gap) {
+  QueueRecord* record = queues_.find(id);
+  if (record == nullptr || record->sealed) return {OutcomeCode::queue_gone, 0};
+  if (!record->ledger.is_open()) return {OutcomeCode::rejected, 0};
+  if (!record->uses_log() || first_offset(*record) != gap.end) return {};
+  const auto first = first_row(*record);
+  if (!first || first->offset != gap.end) return {};
+  record->stream->extend_back(gap.first);
+  if (!record->cleaning->changed_at) record->cleaning.edit().changed_at = first->id.entry;
+  queues_.mark_changed(id);
+  return {};
+}
+
 void StreamLog::remove(const QueueRecord& record, Effects& effects) {
   if (record.tail)
     record.tail->for_each_not_in(

@@ -55,6 +55,9 @@ class StreamLog {
   Outcome trim(const StreamTrim& trim);
   // Raises the start and the end to those of a backup, but hides no whole row.
   Outcome restore_bounds(QueueId id, Ordinal start, Ordinal end);
+  // Lowers the start to that of a backup, if the stream begins with a row at `gap.end`, as the
+  // saved one did. It is rejected below feature level 6.
+  Outcome restore_leading_gap(QueueId id, log::OffsetRange gap);
   // Releases the pages, and the messages that only the tail has. Call it before any queue is
   // erased.
   void remove(const QueueRecord& record, Effects& effects);

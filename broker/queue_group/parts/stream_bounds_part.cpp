@@ -1,4 +1,6 @@
-// An item of a backup has the start and the end as varints. A cursor has a queue's id.
+// An item of a backup has the start and the end as varints. From feature level 6, a stream that is
+// no longer compacted, but begins with a gap, has a second item: the start, the end and the offset
+// of its first row. A cursor has a queue's id.
 #include "broker/queue_group/parts/stream_bounds_part.h"
 
 #include "broker/catalog/level_4_features.h"
@@ -22,6 +24,15 @@ bool rows_tell_bounds(const queue::QueueRecord& stream) {
   // A restore does not raise the start of a cleaned stream to its first row.
   const Ordinal restored_start = stream.settings->stream->cleans_keys ? Ordinal() : first->offset;
   return start == restored_start && end == last->end();
+}
+
+// Consumers may have their offsets in it. A stream that is still compacted keeps it by itself.
+std::optional<Ordinal> end_of_leading_gap(const queue::QueueRecord& stream) {
+  const auto first = queue::first_row(stream);
+  if (!stream.ledger.is_open() || stream.settings->stream->cleans_keys || !first ||
+      first->offset <= queue::first_offset(stream))
+    return std::nullopt;
+  return first->offset;
 }
 
 }  // namespace
@@ -54,7 +65,13 @@ PartBackupPage StreamBoundsPart::back_up(std::string_view cursor) const {
     ByteWriter bounds;
     bounds.varint(queue::first_offset(*record).value);
     bounds.varint(record->messages.top().next.value);
-    page.items.push_back({id, bounds.take()});
+    const std::string item = bounds.take();
+    page.items.push_back({id, item});
+    if (const auto gap_end = end_of_leading_gap(*record)) {
+      ByteWriter offset;
+      offset.varint(gap_end->value);
+      page.items.push_back({id, item + offset.take()});
+    }
   }
   ByteWriter next;
   next.varint(id.value);
@@ -67,7 +84,11 @@ queue::Outcome StreamBoundsPart::restore_backup(QueueId id, std::string_view byt
   ByteReader in(bytes);
   const Ordinal start(in.varint());
   const Ordinal end(in.varint());
-  if (!in.ok() || !in.at_end() || start > end) return {queue::OutcomeCode::rejected};
+  const bool has_gap = in.ok() && !in.at_end();
+  const Ordinal gap_end = has_gap ? Ordinal(in.varint()) : start;
+  if (!in.ok() || !in.at_end() || start > gap_end || gap_end > end)
+    return {queue::OutcomeCode::rejected};
+  if (has_gap) return machine_.streams().restore_leading_gap(id, {start, gap_end});
   return machine_.streams().restore_bounds(id, start, end);
 }
 

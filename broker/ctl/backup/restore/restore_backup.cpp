@@ -16,6 +16,7 @@
 #include "broker/ctl/backup/restore/limit_suspension.h"
 #include "broker/ctl/backup/restore/message_writer.h"
 #include "broker/ctl/backup/restore/restore_journal.h"
+#include "broker/ctl/backup/restore/saved_settings.h"
 #include "broker/ctl/backup/restore/saved_state.h"
 #include "broker/ctl/backup/restore/topic_locks.h"
 #include "broker/ctl/backup/restore/topic_replacement.h"
@@ -154,6 +155,7 @@ class RestoreRun {
     if (const json::value* state = manifest->if_contains("state"))
       if (const auto problems = folder_.verify(name_, *state, checked); !problems.empty())
         return failure(problems.front());
+    saved_ = std::move(saved);
     return {};
   }
 
@@ -180,13 +182,8 @@ class RestoreRun {
     if (!selection_.topic || !journal_.has_epochs() || options_.has("--append")) return false;
     const std::string vhost = target_vhost_of(selection_);
     const json::value topic = topic_row(present, vhost, *selection_.topic);
-    const auto is_empty = [&](const std::string& stream) {
-      const auto bounds = call_node(
-          options_, {"GET", path_of("warren/backup/streams", {vhost, stream, "bounds"}), ""});
-      return bounds && at(bounds->body, "first") == at(bounds->body, "end");
-    };
     return at(topic_row(saved, *selection_.vhost, *selection_.topic), "id") != at(topic, "id") ||
-           std::ranges::all_of(streams_of(topic), is_empty);
+           is_empty_topic(options_, vhost, topic);
   }
 
   Checked<> make_way() {
@@ -252,6 +249,11 @@ class RestoreRun {
   Checked<> write() {
     if (is_resumable())
       if (auto done = journal_.write(entry_); !done) return done;
+    if (!entry_.replaces_topic) {
+      const auto differences = restore_settings(options_, saved_, plan_, selection_);
+      if (!differences) return std::unexpected(differences.error());
+      plan_.warnings.insert(plan_.warnings.end(), differences->begin(), differences->end());
+    }
     if (auto done = lock_topics(options_, journal_, plan_); !done) return done;
     if (entry_.replaces_topic)
       if (auto done = make_way(); !done) return done;
@@ -361,6 +363,7 @@ class RestoreRun {
   const RestoreJournal& journal_;
   RestoreJournal::Entry entry_;
   bool is_resumed_ = false;
+  json::value saved_;  // the backup's definitions
   RestorePlan plan_;
   TopicLimits present_limits_;  // of the target, before the restore
   std::optional<SavedRecords> records_;

@@ -65,10 +65,9 @@ class Planner {
     for (const auto& section : present.get_object())
       for (const json::value& row : items_of(section.value()))
         present_.insert(identity_of(section.key(), row));
-    for (const json::value& row : items_at(present, "warren_topics")) {
-      const std::string identity = identity_of("warren_topics", row);
-      if (!at(row, "partitions").is_null()) super_streams_[identity] = text_at(row, "id");
-    }
+    for (const json::value& row : items_at(present, "warren_topics"))
+      if (!at(row, "partitions").is_null())
+        super_streams_.insert(identity_of("warren_topics", row));
     for (const json::value& row : items_at(present, "vhosts"))
       if (json_util::count_at(row, "queue_id")) retaining_.insert(text_at(row, "name"));
     const std::vector<json::object> known = policies_in(saved, *selection.vhost);
@@ -312,12 +311,6 @@ class Planner {
       plan_.warnings.push_back(fmt::format(
           "topic '{}' is incomplete: it was still being copied from Kafka during the backup",
           text_at(row, "name")));
-    if (const auto other = super_streams_.find(identity);
-        other != super_streams_.end() && other->second != text_at(row, "id") && !selection_.topic)
-      plan_.warnings.push_back(
-          fmt::format("topic '{0}' has been created again, and keeps its new settings. 'warrenctl "
-                      "restore --topic {0}' replaces it",
-                      text_at(row, "name")));
     if (kind == "warren_topics" && !items_at(row, "partitions").empty() &&
         (!exists || super_streams_.contains(identity)))
       exists = !adapt_partitions(row, exists);
@@ -333,14 +326,14 @@ class Planner {
   const json::value& saved_;
   const Selection& selection_;
   const TopicLimits saved_limits_;
-  const std::string present_name_;                    // of the target cluster
-  std::set<std::string> present_, declared_;          // identities
-  std::map<std::string, std::string> super_streams_;  // the target's: their ids, by identity
-  std::set<std::string> queues_;                      // the names that --queue or --topic selects
-  std::set<std::string> vhosts_, sources_;            // names
-  std::set<std::string> retaining_;         // the target's vhosts that have a retained store
-  std::set<Name> hashing_;                  // the backup's exchanges that use hash ids
-  std::map<Name, std::int64_t> saved_ids_;  // of the backup's queues
+  const std::string present_name_;            // of the target cluster
+  std::set<std::string> present_, declared_;  // identities
+  std::set<std::string> super_streams_;       // the identities of the target's
+  std::set<std::string> queues_;              // the names that --queue or --topic selects
+  std::set<std::string> vhosts_, sources_;    // names
+  std::set<std::string> retaining_;           // the target's vhosts that have a retained store
+  std::set<Name> hashing_;                    // the backup's exchanges that use hash ids
+  std::map<Name, std::int64_t> saved_ids_;    // of the backup's queues
   std::map<std::tuple<std::string, std::string, bool>, std::size_t> targets_;
   RestorePlan plan_;
 };
