@@ -28,7 +28,7 @@ def test_a_group_that_is_behind_is_found_from_its_stream_and_reset(ui, node, api
         expect_cells(ui.row("ranking"), {"State": "Stable", "Lag": "10,500"})
         ui.main.get_by_role("link", name="ranking").click()
         expect_cells(ui.row("11,000"), {"Client": "ranker-1", "Lag": "10,500"})
-        expect_cells(ui.row("visits").first, {"Partition": "0", "Lag": "unknown"})
+        expect_cells(ui.row("visits").first, {"Partition": "0", "Lag": "0"})
         assert not is_scrolled(ui)
         ui.main.get_by_role("link", name="Members").click()
         expect_cells(ui.row("visits"), {"Partitions": "visits: 0, 1"})

@@ -70,7 +70,7 @@ void KafkaRound::ask_transactions(const std::vector<GroupId>& led) {
 
 void KafkaRound::ask_groups(const std::vector<GroupId>& led) {
   const kafka::GroupSelection selection{
-      .detail = {.offsets = true}, .hosts = led, .time_limit = group_reading_time};
+      .detail = kafka::lag_detail, .hosts = led, .time_limit = group_reading_time};
   kafka::list_groups_of(*sources_.service, selection,
                         [self = shared_from_this()](Result<kafka::GroupListing> listing) {
                           self->sources_.worker.post([self, got = std::move(listing)]() mutable {
@@ -95,10 +95,11 @@ void KafkaRound::ask_ends(Result<kafka::GroupListing> listing) {
   });
   inspect::Scope scope;
   scope.log_detail = inspect::LogDetail::bounds;
-  scope.streams = kafka::committed_streams(listing->groups);
+  scope.streams = kafka::streams_of_groups(*readings_.catalog, listing->groups);
   auto add = [self = shared_from_this(), groups = std::move(listing->groups)](
                  const std::vector<inspect::LogState>& states) mutable {
-    for (const kafka::GroupSummary& summary : kafka::summarize_groups(std::move(groups), states))
+    for (const kafka::GroupSummary& summary :
+         kafka::summarize_groups(*self->readings_.catalog, std::move(groups), states))
       self->add_group(summary);
     self->finish();
   };

@@ -349,6 +349,9 @@ def test_a_folded_topic_has_the_highest_lag_and_counts_a_client_once(api, kafka,
         kafka.produce(name, partition, [b"value"] * 10)
     wait_until(lambda: figures() == (1, 3))
     kafka.commit(name, name, 1, 4)
+    wait_until(lambda: figures() == (1, 10))  # the other partitions count from their start
+    for partition in (0, 2):
+        kafka.commit(name, name, partition, 10)
     wait_until(lambda: figures() == (1, 6))
 
 

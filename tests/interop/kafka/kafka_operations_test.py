@@ -93,7 +93,7 @@ def test_a_group_shows_its_members_and_lag_and_is_counted_once(cluster, api, cli
                   "name", "state", "members", "lag", "topics") == [(name, "Stable", 1, 25, [name])]
     assert fields(listed(cluster, "show_kafka_group", name),
                   "partition", "offset", "end_offset", "lag", "client_id") == [
-        (0, 5, 30, 25, "billing-1"), (1, 10, 10, 0, None), (2, None, 0, None, "billing-1")]
+        (0, 5, 30, 25, "billing-1"), (1, 10, 10, 0, None), (2, None, 0, 0, "billing-1")]
     assert fields(listed(cluster, "show_kafka_group", name, "--members"), "id", "assignment") == [
         (joined.member, {name: [0, 2]})]
 
@@ -110,6 +110,28 @@ def test_a_group_shows_its_members_and_lag_and_is_counted_once(cluster, api, cli
     assert preview.status == 200 and "has members" in preview.warnings[0]
     assert client.committed(name, name, 0) == (5, "note")
     client.leave(name, joined)
+
+
+def test_partitions_without_a_commit_count_from_their_start(cluster, api, client, name):
+    client.produce(name, 2, [b"x"] * 100)
+    assert fields(listed(cluster, "list_kafka_groups", "--topic", name), "lag") == [(125,)]
+    assert fields(listed(cluster, "show_kafka_group", name), "offset", "lag") == [
+        (5, 25), (10, 0), (None, 100)]
+    assert samples(pages(cluster, "/metrics/per-object"), "warren_kafka_group_lag",
+                   group=name) == [125]
+    wait_until(lambda: api.get(f"queues/%2F/{name}-2").get("max_offset_lag") == 100,
+               what="the stream's lag")
+
+    other = f"{name}.other"
+    client.create_topic(other)
+    client.produce(other, 0, [b"x"] * 7)
+    for group, lag in ((name, 132), (other, None)):  # the second has committed nothing
+        joined = client.join(group, other)
+        client.assign(group, joined, other, [0])
+        assert api.get(f"{GROUPS}/{group}")["lag"] == lag
+        assert [row["lag"] for row in api.get(GROUPS) if row["name"] == group] == [lag]
+        client.leave(group, joined)
+    api.do("DELETE", f"{TOPICS}/{other}")
 
 
 def test_a_group_that_does_not_become_stable_is_reported():

@@ -26,16 +26,17 @@ constexpr Milliseconds group_listing_time{1000}, incomplete_group_survey_reuse{5
 constexpr std::size_t group_offsets_per_ms_of_reuse = 2, max_group_survey_reuse_ms = 10'000;
 
 std::map<QueueId, inspect::QueueLog> slowest_group_lags(
-    std::span<const kafka::GroupDescription> groups, kafka::StreamStates states) {
+    const catalog::Snapshot& catalog, std::span<const kafka::GroupDescription> groups,
+    kafka::StreamStates states) {
   std::map<QueueId, inspect::QueueLog> partitions;
   for (const kafka::GroupDescription& group : groups)
-    for (const kafka::CommittedOffset& offset : group.offsets) {
-      const inspect::LogState* state = kafka::find_state(states, offset.stream);
-      if (state == nullptr || offset.offset < 0) continue;
-      inspect::QueueLog& log = partitions[offset.stream];
-      log.lag = std::max(log.lag, state->lag_from(static_cast<std::uint64_t>(offset.offset)));
+    kafka::for_each_position(catalog, group, [&](const kafka::GroupPosition& position) {
+      const inspect::LogState* state = kafka::find_state(states, position.stream);
+      if (state == nullptr) return;
+      inspect::QueueLog& log = partitions[position.stream];
+      log.lag = std::max(log.lag, position.lag_in(*state));
       log.is_behind = state->is_behind(log.lag);
-    }
+    });
   return partitions;
 }
 
@@ -98,8 +99,9 @@ awaitable<std::expected<KafkaGroupSurvey, Response>> survey_groups(Context& cont
     kafka::list_groups_of(**node, selection, std::move(done));
   });
   if (!listing) co_return std::unexpected(refusal(listing.error()));
-  std::vector<QueueId> streams =
-      co_await aside(context.inspector, [&] { return kafka::committed_streams(listing->groups); });
+  const auto catalog = context.catalog();
+  std::vector<QueueId> streams = co_await aside(
+      context.inspector, [&] { return kafka::streams_of_groups(*catalog, listing->groups); });
   const auto states = co_await partition_states(context, std::move(streams));
   co_return co_await aside(context.inspector, [&] {
     std::size_t offsets = 0;
@@ -108,8 +110,8 @@ awaitable<std::expected<KafkaGroupSurvey, Response>> survey_groups(Context& cont
     Milliseconds reuse(
         std::min(offsets / group_offsets_per_ms_of_reuse, max_group_survey_reuse_ms));
     if (!listing->is_complete) reuse = std::max(reuse, incomplete_group_survey_reuse);
-    auto partitions = slowest_group_lags(listing->groups, states);
-    return KafkaGroupSurvey{kafka::summarize_groups(std::move(listing->groups), states),
+    auto partitions = slowest_group_lags(*catalog, listing->groups, states);
+    return KafkaGroupSurvey{kafka::summarize_groups(*catalog, std::move(listing->groups), states),
                             listing->is_complete, runtime::boot_now() + reuse,
                             std::move(partitions)};
   });
@@ -132,7 +134,7 @@ awaitable<std::shared_ptr<const KafkaGroupSurvey>> recent_group_survey(Context& 
   if (!catalog || !kafka::is_enabled_on_any_node(*catalog)) co_return nullptr;
   std::shared_ptr<const KafkaGroupSurvey> survey = context.state->kafka_groups;
   if (!survey || runtime::boot_now() >= survey->valid_until) {
-    auto fresh = co_await survey_groups(context, std::nullopt, {.offsets = true});
+    auto fresh = co_await survey_groups(context, std::nullopt, kafka::lag_detail);
     if (!fresh) co_return nullptr;
     survey = std::make_shared<const KafkaGroupSurvey>(*std::move(fresh));
     context.state->kafka_groups = survey;

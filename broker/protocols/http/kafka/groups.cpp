@@ -60,14 +60,6 @@ json::object kafka_group_json(const kafka::GroupSummary& summary, Milliseconds r
   return out;
 }
 
-// Returns nothing unless the group consists of consumers, and has assignments.
-std::optional<std::vector<kafka::AssignedTopic>> assignment_of(
-    const kafka::GroupDescription& group, const kafka::MemberDescription& member) {
-  if (group.protocol_type != kafka::consumer_protocol_type || !group.has_assignments())
-    return std::nullopt;
-  return kafka::assigned_topics(member.assignment);
-}
-
 json::object kafka_member_json(const kafka::GroupDescription& group,
                                const kafka::MemberDescription& member) {
   json::object out{{"id", member.id},
@@ -76,7 +68,7 @@ json::object kafka_member_json(const kafka::GroupDescription& group,
                    {"host", member.client_host},
                    {"leader", member.id == group.leader},
                    {"assignment", nullptr}};
-  if (const auto topics = assignment_of(group, member)) {
+  if (const auto topics = kafka::assignment_of(group, member)) {
     json::object& assignment = out["assignment"].emplace_object();
     for (const kafka::AssignedTopic& one : *topics)
       assignment[one.topic] = json::array(one.partitions.begin(), one.partitions.end());
@@ -84,24 +76,26 @@ json::object kafka_member_json(const kafka::GroupDescription& group,
   return out;
 }
 
-// A partition that has a committed offset, a member, or both. It points into its group.
+// A partition that counts towards the group's lag, or has a member. It points into its group.
 struct GroupPartition {
   std::string topic;
   std::int32_t partition = 0;
   QueueId stream;
   const kafka::CommittedOffset* committed = nullptr;
   const kafka::MemberDescription* member = nullptr;
+  bool has_lag = false;
 };
 
 std::vector<GroupPartition> partitions_of_group(const catalog::Snapshot& catalog,
                                                 const kafka::GroupDescription& group) {
   std::map<std::pair<std::string, std::int32_t>, GroupPartition> by_name;
-  for (const kafka::CommittedOffset& one : group.offsets)
-    if (one.offset >= 0)
-      by_name[{one.topic, one.partition}] = {one.topic, one.partition, one.stream, &one};
+  kafka::for_each_position(catalog, group, [&](const kafka::GroupPosition& at) {
+    const std::string topic(at.topic);
+    by_name[{topic, at.partition}] = {topic, at.partition, at.stream, at.committed, nullptr, true};
+  });
   for (const kafka::MemberDescription& member : group.members)
     for (const kafka::AssignedTopic& assigned :
-         assignment_of(group, member).value_or(std::vector<kafka::AssignedTopic>())) {
+         kafka::assignment_of(group, member).value_or(std::vector<kafka::AssignedTopic>())) {
       const auto topic = catalog::find_topic(catalog, group.vhost, assigned.topic);
       for (const std::int32_t number : assigned.partitions)
         if (const catalog::QueueInfo* stream = topic ? topic->partition(number) : nullptr) {
@@ -135,18 +129,18 @@ json::object group_partition_json(const GroupPartition& row, kafka::StreamStates
   if (state == nullptr) return out;
   out["first_offset"] = state->first;
   out["end_offset"] = state->end;
-  if (row.committed == nullptr) return out;
-  const std::uint64_t lag = state->lag_from(static_cast<std::uint64_t>(row.committed->offset));
+  if (!row.has_lag) return out;
+  const std::uint64_t lag = kafka::GroupPosition{.committed = row.committed}.lag_in(*state);
   out["lag"] = lag;
   out["behind"] = state->is_behind(lag);
   return out;
 }
 
-// With ?topic=, only the groups that have offsets in that topic, and only their lag in it.
+// With ?topic=, only the groups that have a lag in that topic, and only their lag in it.
 awaitable<Response> get_kafka_groups(Context& context, Request request) {
   std::optional<std::string> vhost;
   if (request.part.contains("vhost")) vhost = request.at("vhost");
-  auto survey = co_await survey_groups(context, vhost, {.offsets = true});
+  auto survey = co_await survey_groups(context, vhost, kafka::lag_detail);
   if (!survey) co_return survey.error();
   const auto catalog = context.catalog();
   const std::string topic = request.query_value("topic").value_or("");
@@ -174,9 +168,12 @@ awaitable<Response> get_kafka_group(Context& context, Request request) {
   if (!*group) co_return not_found();
   std::vector<kafka::GroupDescription> one;
   one.push_back(**std::move(group));
-  const auto states = co_await partition_states(context, kafka::committed_streams(one));
+  const auto catalog = context.catalog();
+  std::vector<QueueId> streams =
+      co_await aside(context.inspector, [&] { return kafka::streams_of_groups(*catalog, one); });
+  const auto states = co_await partition_states(context, std::move(streams));
   co_return co_await answer_aside(context.inspector, [&] {
-    const auto summaries = kafka::summarize_groups(std::move(one), states);
+    const auto summaries = kafka::summarize_groups(*catalog, std::move(one), states);
     return one_response(request, json::array{kafka_group_json(
                                      summaries[0], context.settings.kafka_reported_rebalancing)});
   });

@@ -1,7 +1,11 @@
 #include "broker/protocols/kafka/monitoring/group_lag.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
+
+#include "broker/catalog/topics/topic_directory.h"
 
 namespace warren::kafka {
 
@@ -10,36 +14,64 @@ const inspect::LogState* find_state(StreamStates states, QueueId stream) {
   return found != states.end() && found->stream == stream ? &*found : nullptr;
 }
 
-std::vector<QueueId> committed_streams(std::span<const GroupDescription> groups) {
-  std::vector<QueueId> streams;
-  for (const GroupDescription& group : groups)
-    for (const CommittedOffset& offset : group.offsets)
-      streams.push_back(offset.stream);
-  std::ranges::sort(streams);
-  streams.erase(std::ranges::unique(streams).begin(), streams.end());
-  return streams;
+std::optional<std::vector<AssignedTopic>> assignment_of(const GroupDescription& group,
+                                                        const MemberDescription& member) {
+  if (group.protocol_type != consumer_protocol_type || !group.has_assignments())
+    return std::nullopt;
+  return assigned_topics(member.assignment);
 }
 
-std::vector<TopicLag> topic_lags(const GroupDescription& group, StreamStates states) {
+void for_each_position(const catalog::Snapshot& catalog, const GroupDescription& group,
+                       const std::function<void(const GroupPosition&)>& visit) {
+  std::map<std::string, std::map<std::int32_t, const CommittedOffset*>> topics;
+  for (const CommittedOffset& offset : group.offsets)
+    if (offset.offset >= 0)  // clients treat any other as no offset
+      topics[offset.topic][offset.partition] = &offset;
+  if (topics.empty()) return;
+  for (const MemberDescription& member : group.members)
+    for (const AssignedTopic& assigned :
+         assignment_of(group, member).value_or(std::vector<AssignedTopic>()))
+      if (!assigned.partitions.empty()) topics.try_emplace(assigned.topic);
+  for (const auto& [name, offsets] : topics) {
+    for (const auto& [number, offset] : offsets)
+      visit({name, number, offset->stream, offset});
+    const auto topic = catalog::find_topic(catalog, group.vhost, name);
+    if (!topic) continue;
+    for (std::int32_t number = 0; std::cmp_less(number, topic->partition_count()); ++number)
+      if (const catalog::QueueInfo* stream = topic->partition(number);
+          stream != nullptr && !offsets.contains(number))
+        visit({name, number, stream->id});
+  }
+}
+
+std::vector<QueueId> streams_of_groups(const catalog::Snapshot& catalog,
+                                       std::span<const GroupDescription> groups) {
+  std::set<QueueId> streams;
+  for (const GroupDescription& group : groups)
+    for_each_position(catalog, group, [&](const GroupPosition& at) { streams.insert(at.stream); });
+  return {streams.begin(), streams.end()};
+}
+
+std::vector<TopicLag> topic_lags(const catalog::Snapshot& catalog, const GroupDescription& group,
+                                 StreamStates states) {
   std::vector<TopicLag> lags;
   std::uint64_t reportable = 0;
-  for (const CommittedOffset& offset : group.offsets) {
-    if (offset.offset < 0) continue;  // clients treat it as no offset
-    if (lags.empty() || lags.back().topic != offset.topic) {
-      lags.push_back({offset.topic});
+  for_each_position(catalog, group, [&](const GroupPosition& position) {
+    if (lags.empty() || lags.back().topic != position.topic) {
+      lags.push_back({std::string(position.topic)});
       reportable = 0;
     }
     TopicLag& lag = lags.back();
-    const inspect::LogState* state = find_state(states, offset.stream);
+    const inspect::LogState* state = find_state(states, position.stream);
     if (state == nullptr) {
       lag.is_known = false;
-      continue;
+      return;
     }
-    const std::uint64_t records = state->lag_from(static_cast<std::uint64_t>(offset.offset));
+    const std::uint64_t records = position.lag_in(*state);
     lag.records += records;
     if (state->behind_at != 0) reportable += records;
     lag.is_behind = lag.is_behind || state->is_behind(reportable);
-  }
+  });
   return lags;
 }
 
@@ -51,12 +83,14 @@ std::optional<std::uint64_t> total_lag(std::span<const TopicLag> lags) {
   return total;
 }
 
-std::vector<GroupSummary> summarize_groups(std::vector<GroupDescription> groups,
+std::vector<GroupSummary> summarize_groups(const catalog::Snapshot& catalog,
+                                           std::vector<GroupDescription> groups,
                                            StreamStates states) {
   std::vector<GroupSummary> summaries;
   summaries.reserve(groups.size());
   for (GroupDescription& group : groups) {
-    std::vector<TopicLag> lags = topic_lags(group, states);
+    std::vector<TopicLag> lags = topic_lags(catalog, group, states);
+    group.members = std::vector<MemberDescription>();
     group.offsets = std::vector<CommittedOffset>();
     summaries.push_back({std::move(group), std::move(lags)});
   }

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/catalog/catalog.h"
 #include "broker/protocols/kafka/monitoring/group_problems.h"
 
 namespace warren::kafka {
@@ -26,27 +27,32 @@ GroupDescription group_in_two_topics() {
           .offsets = {{"a", 0, QueueId(1), 10}, {"a", 1, QueueId(2), 20}, {"b", 0, QueueId(3), 5}}};
 }
 
+// The catalog has no topics, so only the partitions with an offset count.
+std::vector<TopicLag> lags_of(const GroupDescription& group, StreamStates states) {
+  return topic_lags(*catalog::Catalog().snapshot(), group, states);
+}
+
 TEST(KafkaGroupLag, AddsUpTheRecordsThatEachTopicStillHas) {
   const std::vector states{partition_with_range(1, 0, 70), partition_with_range(2, 50, 90),
                            partition_with_range(3, 0, 4)};
-  const std::vector<TopicLag> lags = topic_lags(group_in_two_topics(), states);
+  const std::vector<TopicLag> lags = lags_of(group_in_two_topics(), states);
   EXPECT_THAT(lags, ElementsAre(TopicLag{"a", 100, true, true}, TopicLag{"b", 0, true, false}));
   EXPECT_EQ(total_lag(lags), 100u);
 }
 
 TEST(KafkaGroupLag, IsUnknownIfALeaderDidNotAnswerOrNothingWasCommitted) {
   const std::vector states{partition_with_range(1, 0, 500), partition_with_range(3, 0, 5)};
-  const std::vector<TopicLag> lags = topic_lags(group_in_two_topics(), states);
+  const std::vector<TopicLag> lags = lags_of(group_in_two_topics(), states);
   EXPECT_THAT(lags, ElementsAre(TopicLag{"a", 490, false, true}, TopicLag{"b", 0, true, false}));
   EXPECT_EQ(total_lag(lags), std::nullopt);
   const GroupDescription uncommitted{.offsets = {{"a", 0, QueueId(1), -1}}};
-  EXPECT_EQ(total_lag(topic_lags(uncommitted, states)), std::nullopt);
+  EXPECT_EQ(total_lag(lags_of(uncommitted, states)), std::nullopt);
 }
 
 TEST(KafkaGroupLag, AnIgnoredStreamHasLagButMakesNoGroupBehind) {
   std::vector states{partition_with_range(1, 0, 500), partition_with_range(2, 0, 30)};
   states[0].behind_at = 0;
-  EXPECT_EQ(topic_lags(group_in_two_topics(), states)[0], (TopicLag{"a", 500, true, false}));
+  EXPECT_EQ(lags_of(group_in_two_topics(), states)[0], (TopicLag{"a", 500, true, false}));
 }
 
 TEST(KafkaGroupProblems, NameTheTenWorstGroupsAndCountTheRest) {
