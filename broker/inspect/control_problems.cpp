@@ -16,7 +16,9 @@ constexpr std::size_t max_listed_pauses = 100;
 void add_storage_problem(const metrics::VhostStorage& storage, std::vector<Problem>& problems) {
   const std::string usage = fmt::format("Vhost '{}' stores {} bytes, and its limit is {}",
                                         storage.vhost, storage.stored_bytes, storage.limit_bytes);
-  const char* action = "Consume or purge its messages, or raise its limit max-stored-bytes.";
+  const char* action =
+      "Consume or purge its queues, lower the retention of its streams and topics, or raise its "
+      "limit max-stored-bytes.";
   if (storage.is_full)
     problems.push_back({.kind = "vhost_storage_full",
                         .summary = usage + ", so its publishers are refused.",

@@ -117,13 +117,16 @@ void add_node_problems(const Node& node, const Observations& observed, Problems&
     add_disk_problem(waits, problems);
     add_place_problem(waits, problems);
   }
-  const char* free_memory = "Consume or purge messages, or raise vm_memory_high_watermark.";
+  const char* free_memory =
+      "Run 'warrenctl memory_breakdown' on the node, and raise vm_memory_high_watermark if the "
+      "load is normal.";
   if (node.memory_alarm)
     add(Severity::critical, "memory_alarm",
         "has reached its memory limit, so all publishers are blocked", free_memory);
   else if (is_near_limit(node.memory_used, node.memory_limit))
     add(Severity::warning, "memory_high", "uses over 90% of its memory limit", free_memory);
-  const char* free_disk = "Consume or purge messages, or add disk space.";
+  const char* free_disk =
+      "Consume or purge queues, lower the retention of streams and topics, or add disk space.";
   if (node.disk_alarm)
     add(Severity::critical, "disk_alarm",
         disk_alarm_blocks(node, observed.nodes, voters_of(observed.groups))

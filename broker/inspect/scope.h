@@ -69,8 +69,16 @@ struct Scope {
   OnUnanswered on_unanswered;  // for connections, channels and consumers; may be null
 };
 
-// A count that queues can be ordered by.
-enum class Measure : std::uint8_t { none, messages, ready, unacknowledged, consumers };
+// A count that queues can be ordered by. Release 0.5.0 takes the last two for `messages`.
+enum class Measure : std::uint8_t {
+  none,
+  messages,
+  ready,
+  unacknowledged,
+  consumers,
+  bytes,
+  memory
+};
 
 // The filter, order and page of a queue listing. Full rows are built only for the selected queues.
 struct QueueChoice {

@@ -35,13 +35,6 @@ const queue::QueueRecord* record_of(cluster::Lane& lane, const catalog::QueueInf
   return replica == nullptr ? nullptr : replica->state().machine().find(queue.id);
 }
 
-// The memory of the queue's bookkeeping. Message bodies are in the group's log.
-std::uint64_t memory_of(const queue::QueueRecord* record) {
-  if (record == nullptr) return 0;
-  return sizeof(*record) + record->messages.memory_octets() + record->delayed.memory_octets() +
-         record->duplicates->memory_octets() + record->message_keys->memory_bytes();
-}
-
 // One reactor's share of a round. It lives until that share is done.
 class Share : public std::enable_shared_from_this<Share> {
  public:

@@ -11,6 +11,8 @@ std::uint64_t size_by(inspect::Measure measure, const queue::QueueCounts& counts
   if (measure == ready) return counts.ready;
   if (measure == unacknowledged) return counts.unacknowledged;
   if (measure == consumers) return counts.consumers;
+  if (measure == bytes)
+    return counts.ready_bytes + counts.unacknowledged_bytes + counts.delayed_bytes;
   return counts.ready + counts.unacknowledged + counts.delayed + counts.dead;
 }
 
@@ -20,6 +22,12 @@ bool is_stream(queue_group::QueueReplica& replica, QueueId id) {
 }
 
 }  // namespace
+
+std::uint64_t memory_of(const queue::QueueRecord* record) {
+  if (record == nullptr) return 0;
+  return sizeof(*record) + record->messages.memory_octets() + record->delayed.memory_octets() +
+         record->duplicates->memory_octets() + record->message_keys->memory_bytes();
+}
 
 SizeWalk::SizeWalk(cluster::Lane& lane, inspect::Measure measure)
     : lane_(&lane), measure_(measure) {
@@ -39,9 +47,12 @@ std::vector<SizeRow> SizeWalk::next() {
     for (queue::QueueCounts& counts : slice) {
       // Count in the same way as listed_counts().
       if (counts.unacknowledged > 0 && is_stream(*lane_->queues().find(group), counts.queue))
-        counts.unacknowledged = 0;
-      if (const std::uint64_t size = size_by(measure_, counts); size != 0)
-        rows.push_back({counts.queue, size});
+        counts.unacknowledged = counts.unacknowledged_bytes = 0;
+      const std::uint64_t size =
+          measure_ == inspect::Measure::memory
+              ? memory_of(lane_->queues().find(group)->state().machine().find(counts.queue))
+              : size_by(measure_, counts);
+      if (size != 0) rows.push_back({counts.queue, size});
     }
     left -= slice.size();
     after_ = left == 0 ? slice.back().queue : QueueId();

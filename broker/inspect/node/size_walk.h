@@ -3,12 +3,16 @@
 // as long. Runs on the lane's reactor.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "broker/cluster/lane/lane.h"
 #include "broker/inspect/node/queries.h"
 
 namespace warren {
+
+// The memory of the queue's bookkeeping. Message bodies are in the group's log.
+std::uint64_t memory_of(const queue::QueueRecord* record);
 
 class SizeWalk {
  public:

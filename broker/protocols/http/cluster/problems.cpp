@@ -22,6 +22,7 @@
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/cluster/invalid_objects.h"
 #include "broker/protocols/http/cluster/node_control.h"
+#include "broker/protocols/http/cluster/shortages.h"
 #include "broker/protocols/http/kafka/group_survey.h"
 #include "broker/protocols/http/kafka/transaction_survey.h"
 #include "broker/protocols/http/listing.h"
@@ -187,7 +188,9 @@ awaitable<std::vector<inspect::Problem>> problems_of_topics(Context& context,
 
 // Like the health checks, it tells every user about outages. Only monitors see a node's figures.
 awaitable<Response> get_problems(Context& context, Request request) {
-  std::vector<inspect::Problem> problems = find_problems(co_await observe(context, request));
+  const inspect::Observations observed = co_await observe(context, request);
+  std::vector<inspect::Problem> problems = find_problems(observed);
+  co_await explain_shortages(context, request, observed.nodes, problems);
   for (inspect::Problem& problem : co_await kafka_group_problems(context, request))
     problems.push_back(std::move(problem));
   for (inspect::Problem& problem : co_await kafka_transaction_problems(context, request))
