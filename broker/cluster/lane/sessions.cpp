@@ -105,6 +105,7 @@ void Sessions::note_ended_holders(const catalog::Snapshot& after) {
 
 void Sessions::set_catalog(std::shared_ptr<const catalog::Snapshot> catalog) {
   if (session_id_ && config_.has(catalog_group_id)) note_ended_holders(*catalog);
+  if (config_.has(catalog_group_id)) redeclarations_.on_catalog(*leaders_.catalog, *catalog);
   leaders_.catalog = std::move(catalog);
   for (auto& [group, link] : links_)
     follow_catalog(group, link);
@@ -266,7 +267,16 @@ void Sessions::take_over(GroupId target, const queue_group::QueueHandover& hando
 void Sessions::define(const catalog::Command& command, Done<catalog::Outcome> done) {
   if (!catalog_link_) return done(fail(ReplyCode::connection_forced, no_member));
   if (postponed_.postpone(command, done, *leaders_.catalog, clock_.now())) return;
-  catalog_link_->session.define(command, std::move(done), clock_.now());
+  const BootTime now = clock_.now();
+  const bool has_lease = now < node_status_.routes_until.load();
+  if (auto outcome = redeclarations_.answer(command, *leaders_.catalog, has_lease))
+    return done(*std::move(outcome));
+  auto decided = [this, number = redeclarations_.on_sent(command),
+                  done = std::move(done)](Result<catalog::Outcome> outcome) {
+    if (outcome) redeclarations_.on_outcome(number, *outcome);
+    done(std::move(outcome));
+  };
+  catalog_link_->session.define(command, std::move(decided), now);
 }
 
 template <typename Visit>

@@ -13,6 +13,7 @@
 
 #include "broker/catalog_group/catalog_session.h"
 #include "broker/catalog_group/postponed_declares.h"
+#include "broker/catalog_group/redeclarations.h"
 #include "broker/cluster/lane/lane_config.h"
 #include "broker/cluster/lane/leader_locator.h"
 #include "broker/cluster/lane/outgoing_batches.h"
@@ -53,6 +54,7 @@ class Sessions {
   void begin(SessionId session_id);
   void end();  // answers all pending requests
   void set_catalog(std::shared_ptr<const catalog::Snapshot> catalog);
+  void set_floor(CatalogIndex floor) { redeclarations_.on_floor(floor); }  // of LeaseReply
   const Leaders& leaders() const { return leaders_; }
   const std::deque<EndedQueue>& ended_queues() const { return ended_queues_; }  // the latest few
 
@@ -134,6 +136,7 @@ class Sessions {
   std::unique_ptr<CatalogLink> catalog_link_;
   catalog_group::PostponedDeclares postponed_;
   std::deque<EndedQueue> ended_queues_;
+  catalog_group::Redeclarations redeclarations_;
   // No session connects to a queue group until the expired lease is renewed or the wait ends.
   BootTime expired_lease_{}, lease_wait_ends_{};
 };

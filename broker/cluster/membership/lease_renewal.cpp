@@ -115,6 +115,7 @@ void LeaseRenewal::on_reply(SessionId session_id, BootTime asked, const proto::L
     with_.lanes.for_each([](Lane& each, EventSink&) { hand_over_queue_groups(each); });
   if (const CatalogIndex floor(reply.floor()); floor > floor_) {
     floor_ = floor;
+    lane().sessions().set_floor(floor);
     with_.lanes.for_each([floor](Lane& each, EventSink&) { each.queues().set_floor(floor); });
   }
   tick();

@@ -19,6 +19,7 @@
 #include "broker/service/names.h"
 #include "broker/service/stats/traffic.h"
 #include "broker/service/topology/arguments.h"
+#include "broker/service/topology/catalog_barrier.h"
 #include "broker/service/topology/client_deletion.h"
 #include "broker/service/topology/history_replay.h"
 #include "broker/service/topology/queue_type.h"
@@ -254,7 +255,7 @@ Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::stri
   return {};
 }
 
-// Each attempt waits for a commit of the catalog, so they need no delay between them.
+// Each attempt follows a commit of the catalog, so they need no delay between them.
 Result<void> Topology::make_queue_again(const QueueDeclaration& queue, const std::string& name,
                                         BootTime deadline, const Declared& then) {
   if (client_.context().reactor().now() >= deadline)
@@ -273,9 +274,18 @@ Result<void> Topology::on_declared(const catalog::Outcome& outcome, const QueueD
                                    const Declared& then) {
   if (outcome.error) return std::unexpected(*outcome.error);
   const bool created = outcome.created;
-  const auto if_gone = [this, created, wanted, name, deadline, then]() -> Result<void> {
-    if (!created) return make_queue_again(wanted, name, deadline, then);
-    then({.name = name, .created = true});
+  const auto again = [this, wanted, name, deadline, then](const catalog::Outcome&) {
+    return make_queue_again(wanted, name, deadline, then);
+  };
+  const auto if_gone = [this, outcome, name, again, then]() -> Result<void> {
+    if (outcome.created) {
+      then({.name = name, .created = true});
+      return {};
+    }
+    if (catalog().queue(outcome.queue) == nullptr) return again(outcome);
+    // This node would answer the next attempt at once, with the same queue.
+    definitions().define(catalog_barrier(),
+                         sequencer_.answer<catalog::Outcome>("queue.declare", again));
     return {};
   };
   const catalog::QueueInfo* queue = catalog().queue(outcome.queue);

@@ -135,3 +135,17 @@ def test_the_number_of_subscriptions_is_a_setting():
         assert hub.expect(SUBACK).reasons == [0, 0]
         assert hub.subscribe("e") == [QUOTA_EXCEEDED]
         assert hub.wait_closed() == QUOTA_EXCEEDED
+
+
+def test_a_subscription_that_the_session_has_needs_no_commit(cluster, peer, name):
+    hub = peer(name, **PERSISTENT)
+    hub.subscribe(name, qos=1)
+
+    def is_free():
+        before = cluster.groups(1)[0]["commit"]
+        hub.subscribe(name, qos=1)
+        return cluster.groups(1)[0]["commit"] == before
+
+    wait_until(is_free, what="a subscription without a commit")
+    peer(node=2).publish(name, b"on")
+    assert hub.read().topic == name
