@@ -26,7 +26,7 @@ void EventLoop::announce(std::string text) {
   timeline_.add(std::move(event));
 }
 
-Workload& EventLoop::start_workload(std::vector<std::string> queues,
+Workload& EventLoop::start_workload(std::vector<amqp::QueueDeclare> queues,
                                     std::optional<std::size_t> faulty_node) {
   totals_ = {.end = now()};
   return workload_.emplace(context_, std::move(queues), faulty_node);

@@ -28,7 +28,8 @@ class EventLoop {
   Time now() const { return context_.now(); }
   void announce(std::string text);
 
-  Workload& start_workload(std::vector<std::string> queues, std::optional<std::size_t> faulty_node);
+  Workload& start_workload(std::vector<amqp::QueueDeclare> queues,
+                           std::optional<std::size_t> faulty_node);
   // Closes its connections in an orderly way first.
   void end_workload();
 

@@ -37,7 +37,7 @@ class RoundRunner {
         round_{.node = plan.mode == Plan::Mode::watch
                            ? std::nullopt
                            : std::optional((number - 1) % plan.nodes.size())},
-        workload_(loop.start_workload(queues.names(), round_.node)) {}
+        workload_(loop.start_workload(queues.declarations(), round_.node)) {}
 
   // Adds the round to `rounds` if it has got as far as its fault.
   Step run(std::vector<Round>& rounds) {
@@ -267,8 +267,9 @@ Measurements run_test(Plan plan) {
   EventLoop loop(plan, measurements.timeline);
   const std::uint32_t test_id = std::random_device()();
   for (std::size_t number = 1; number <= plan.rounds && !measurements.abort; ++number) {
-    TestQueues queues(loop, fmt::format("failover-test.{:08x}.{}", test_id, number), plan.timeout);
-    Step step = queues.declare(queue_expiry(plan));
+    TestQueues queues(loop, fmt::format("failover-test.{:08x}.{}", test_id, number), plan.timeout,
+                      queue_expiry(plan));
+    Step step = queues.declare();
     if (step) step = RoundRunner(plan, loop, queues, number).run(measurements.rounds);
     if (!step) measurements.abort = step.error();
     std::ranges::move(queues.remove(), std::back_inserter(measurements.leftover_queues));

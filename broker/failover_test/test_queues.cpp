@@ -20,24 +20,24 @@ std::string advice_for(const Session& failed) {
 
 }  // namespace
 
-TestQueues::TestQueues(EventLoop& loop, const std::string& prefix, Time timeout)
+TestQueues::TestQueues(EventLoop& loop, const std::string& prefix, Time timeout, Time expiry)
     : loop_(loop), timeout_(timeout) {
   for (const std::string_view kind : {"live", "backlog"})
     for (std::size_t node = 1; node <= loop.context().nodes.size(); ++node)
       names_.push_back(fmt::format("{}.{}-{}", prefix, kind, node));
-}
-
-Step TestQueues::declare(Time expiry) {
   const amqp::FieldTable arguments{{"x-queue-type", "quorum"},
                                    {"x-queue-leader-locator", "client-local"},
                                    {"x-expires", static_cast<std::int64_t>(expiry.count())}};
+  for (const std::string& name : names_)
+    declarations_.push_back({.queue = name, .durable = true, .arguments = arguments});
+}
+
+Step TestQueues::declare() {
   const std::vector<Node>& nodes = loop_.context().nodes;
   for (std::size_t queue = 0; queue < names_.size(); ++queue) {
     if (const Step running = loop_.wait(Time(0)); !running) return running;
     const std::size_t node = queue % nodes.size();
-    const auto session = request(
-        node, amqp::QueueDeclare{.queue = names_[queue], .durable = true, .arguments = arguments},
-        std::min(timeout_, max_request_time));
+    const auto session = request(node, declarations_[queue], std::min(timeout_, max_request_time));
     const bool is_refused = session->end_reason().contains("ACCESS_REFUSED");
     if (session->has_logged_in() && !is_refused) declared_ = queue + 1;
     if (session->was_ready()) continue;

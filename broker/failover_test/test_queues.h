@@ -20,13 +20,14 @@ constexpr std::string_view no_such_queue = "no queue '";
 class TestQueues {
  public:
   // Their names start with `prefix`.
-  TestQueues(EventLoop& loop, const std::string& prefix, Time timeout);
+  // A queue that is unused for `expiry` is deleted by the broker, in case this process is killed.
+  TestQueues(EventLoop& loop, const std::string& prefix, Time timeout, Time expiry);
 
   // The live queue of each node, and then their backlog queues.
   const std::vector<std::string>& names() const { return names_; }
+  const std::vector<amqp::QueueDeclare>& declarations() const { return declarations_; }
 
-  // A queue that is unused for `expiry` is deleted by the broker, in case this process is killed.
-  Step declare(Time expiry);
+  Step declare();
   // Empty if the queue has no ready messages, and at most so many consumers that could hold some.
   std::string why_not_empty(std::size_t queue, std::size_t consumers);
   // Returns a queue of which most nodes say that it does not exist, and none that it does.
@@ -43,7 +44,8 @@ class TestQueues {
   EventLoop& loop_;
   const Time timeout_;
   std::vector<std::string> names_;
-  std::size_t declared_ = 0;  // how many of them may exist
+  std::vector<amqp::QueueDeclare> declarations_;  // in the same order
+  std::size_t declared_ = 0;                      // how many of them may exist
   std::size_t answering_node_ = 0;
 };
 

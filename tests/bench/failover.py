@@ -215,15 +215,15 @@ def measure(broker: Broker, fault: str, options: argparse.Namespace) -> Result:
 
 
 def row(fault: str, broker: str, result: Result) -> str:
-    def pause(kind: str) -> str:
-        times = [one["pause_ms"][kind] / 1000 for one in result["rounds"]]
+    def pause(kind: str, figure: str = "pause_ms") -> str:
+        times = [one[figure][kind] / 1000 for one in result["rounds"]]
         return f"{statistics.median(times):.2f} / {max(times):.2f}"
 
     if result.get("verdict", "incomplete") == "incomplete":
-        return f"| {FAULTS[fault][0]} | {broker} | {result['message']} | | | | | |"
+        return f"| {FAULTS[fault][0]} | {broker} | {result['message']} | | | | | | |"
     counts = [result[name] for name in ("confirmed", "lost", "flagged_first_deliveries")]
-    cells = [FAULTS[fault][0], broker, pause("confirms"), pause("deliveries"), *counts,
-             result["verdict"]]
+    cells = [FAULTS[fault][0], broker, pause("confirms"), pause("deliveries"),
+             pause("confirms", "reconnecting_pause_ms"), *counts, result["verdict"]]
     return f"| {' | '.join(map(str, cells))} |"
 
 
@@ -252,8 +252,9 @@ def main() -> int:
     results = [(fault, kind.title, measure(kind(options.build), fault, options))
                for fault in options.faults or FAULTS for kind in kinds]
     print("| Fault of a leader's node | Broker | Confirm pause, s (median / longest) | "
-          "Delivery pause, s (median / longest) | Confirmed | Lost | First deliveries flagged | "
-          "Verdict |\n" + "| --- " * 8 + "|")
+          "Delivery pause, s (median / longest) | "
+          "Confirm pause of clients that reconnect, s (median / longest) | Confirmed | Lost | "
+          "First deliveries flagged | Verdict |\n" + "| --- " * 9 + "|")
     for result in results:
         print(row(*result))
     return 0 if all(result.get("verdict") == "passed" for _, _, result in results) else 1

@@ -13,9 +13,10 @@ std::string consumer_tag(std::size_t node) {
 ConsumerSession::ConsumerSession(const Context& context, std::size_t node, Records& records,
                                  const Consumer& consumer)
     : Session(context, node,
-              {amqp::BasicQos{.prefetch_count = consumer.prefetch},
-               amqp::BasicConsume{.queue = consumer.queue,
-                                  .consumer_tag = consumer_tag(consumer.id.node)}},
+              after_declaring(consumer.declaration,
+                              {amqp::BasicQos{.prefetch_count = consumer.prefetch},
+                               amqp::BasicConsume{.queue = consumer.declaration.queue,
+                                                  .consumer_tag = consumer_tag(consumer.id.node)}}),
               context.load.heartbeat),
       records_(records),
       consumer_(consumer),

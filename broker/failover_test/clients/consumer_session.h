@@ -14,7 +14,7 @@ namespace warren::failover_test {
 
 struct Consumer {
   ClientId id;
-  std::string queue;
+  amqp::QueueDeclare declaration;  // of its queue
   std::uint16_t prefetch = 0;
 };
 

@@ -30,7 +30,8 @@ const std::string& persistent_properties() {
 
 PublisherSession::PublisherSession(const Context& context, std::size_t node, Records& records,
                                    std::shared_ptr<Publisher> publisher)
-    : Session(context, node, {amqp::ConfirmSelect{}}, context.load.heartbeat),
+    : Session(context, node, after_declaring(publisher->declaration, {amqp::ConfirmSelect{}}),
+              context.load.heartbeat),
       records_(records),
       publisher_(std::move(publisher)),
       last_tick_(context.now()) {}
@@ -68,7 +69,7 @@ void PublisherSession::publish(std::optional<PublishId> previous, Time now) {
   const PublishId id = records_.ledger.publish(*channel_, previous);
   unconfirmed_.emplace(id.number, now);
   amqp::BasicPublish method;
-  method.routing_key = publisher_->queue;
+  method.routing_key = publisher_->declaration.queue;
   method.mandatory = true;
   amqp::FrameWriter& writer = connection().writer();
   writer.method(amqp_client::data_channel, method);
@@ -81,7 +82,8 @@ void PublisherSession::on_method(const amqp::Method& method) {
   else if (const auto* nack = std::get_if<amqp::BasicNack>(&method))
     settle(nack->delivery_tag, nack->multiple, false);
   else if (std::holds_alternative<amqp::BasicReturn>(method))  // its confirm would mean nothing
-    end(fmt::format("a message was returned: the node has no queue '{}'", publisher_->queue));
+    end(fmt::format("a message was returned: the node has no queue '{}'",
+                    publisher_->declaration.queue));
 }
 
 void PublisherSession::settle(std::uint64_t number, bool multiple, bool is_confirmed) {

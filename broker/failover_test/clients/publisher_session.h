@@ -8,7 +8,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <string>
 
 #include "broker/failover_test/clients/records.h"
 #include "broker/failover_test/clients/session.h"
@@ -18,7 +17,7 @@ namespace warren::failover_test {
 // The state that a publisher keeps when it reconnects.
 struct Publisher {
   ClientId id;
-  std::string queue;
+  amqp::QueueDeclare declaration;  // of its queue
   std::int64_t rate = 0;
   std::deque<PublishId> to_resend;
 };

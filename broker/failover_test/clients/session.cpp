@@ -37,6 +37,14 @@ std::uint64_t body_size_of(std::string_view content_header) {
 
 }  // namespace
 
+// The passive declare comes first, so that a queue that was lost is reported, not created again.
+std::deque<amqp::Method> after_declaring(const amqp::QueueDeclare& queue,
+                                         std::deque<amqp::Method> requests) {
+  requests.emplace_front(queue);
+  requests.emplace_front(amqp::QueueDeclare{.queue = queue.queue, .passive = true});
+  return requests;
+}
+
 Session::Session(const Context& context, std::size_t node, std::deque<amqp::Method> requests,
                  Time timeout)
     : context_(context),

@@ -29,6 +29,10 @@ struct Context {
   }
 };
 
+// The requests of a client that declares its queue on each connection, as frameworks do.
+std::deque<amqp::Method> after_declaring(const amqp::QueueDeclare& queue,
+                                         std::deque<amqp::Method> requests);
+
 class Session {
  public:
   enum class State : std::uint8_t { opening, ready, retiring, closing, ended };

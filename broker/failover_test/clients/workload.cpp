@@ -18,7 +18,7 @@ constexpr Time max_message_age{2000};
 
 }  // namespace
 
-Workload::Workload(const Context& context, std::vector<std::string> queues,
+Workload::Workload(const Context& context, std::vector<amqp::QueueDeclare> queues,
                    std::optional<std::size_t> faulty_node)
     : context_(context),
       queues_(std::move(queues)),

@@ -20,7 +20,7 @@ namespace warren::failover_test {
 class Workload {
  public:
   // `queues` has the live queue of each node, and then their backlog queues. They must exist.
-  Workload(const Context& context, std::vector<std::string> queues,
+  Workload(const Context& context, std::vector<amqp::QueueDeclare> queues,
            std::optional<std::size_t> faulty_node);
   Workload(const Workload&) = delete;
   Workload& operator=(const Workload&) = delete;
@@ -52,7 +52,7 @@ class Workload {
   const Client* absent_client_of(std::size_t node) const;
 
   const Context& context_;
-  const std::vector<std::string> queues_;
+  const std::vector<amqp::QueueDeclare> queues_;
   Records records_;
   std::deque<Client> clients_;
   std::vector<bool> reported_absent_;  // by node
