@@ -315,8 +315,12 @@ void Sessions::on_peer(NodeId node, peers::PeerEvent event) {
     link.locator.lose(NodeId(), clock_.now());
   };
   with_link(catalog_group_id, tell);
-  for (auto& [group, link] : links_)
+  for (auto& [group, link] : links_) {
     tell(link);
+    // The host can no longer cancel the consumers of queues that were deleted while it was silent.
+    if (event == peers::PeerEvent::leaders_lost && group == local_group_of(node))
+      follow_catalog(group, link);
+  }
 }
 
 // Switch to the new leader right away, because a hung leader never reports that it was deposed.
