@@ -101,7 +101,7 @@ bool Permissions::allowed(const catalog::Snapshot& catalog, Access access, Resou
   if (name.size() == plain.size() || matches_pattern(access, plain)) return true;
   // A pattern such as "kafka" matches the words of every suffix. One that means the suffix needs
   // its colon.
-  extended[plain.size()] = '_';
+  extended[plain.size()] = '\x01';  // no pattern for another name has it
   return !matches_pattern(access, name);
 }
 

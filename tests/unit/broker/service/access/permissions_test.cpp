@@ -71,7 +71,8 @@ TEST_F(PermissionsTest, APatternThatMatchesASuffixByChanceGrantsNothing) {
     EXPECT_FALSE(may(Access::read, Resource::kafka_group, "billing")) << pattern;
     EXPECT_FALSE(may(Access::read, Resource::transactional_id, "billing")) << pattern;
   }
-  for (const char* pattern : {":kafka-", "^billing:", "bill", "^(?!orders$)"}) {
+  for (const char* pattern :
+       {":kafka-", "^billing:", "^(billing_.*|billing:.*)$", "bill", "^(?!orders$)"}) {
     permit("", "", pattern);
     EXPECT_TRUE(may(Access::read, Resource::kafka_group, "billing")) << pattern;
     EXPECT_TRUE(may(Access::read, Resource::transactional_id, "billing")) << pattern;
