@@ -176,8 +176,9 @@ Outcome StreamLog::restore_bounds(QueueId id, Ordinal start, Ordinal end) {
 // A stream that begins later has lost rows to retention, and its consumers must notice that.
 Outcome StreamLog::restore_leading_gap(QueueId id, log::OffsetRange gap) {
   QueueRecord* record = queues_.find(id);
-  if (record == nullptr || record->sealed) return {OutcomeCode::queue_gone, 0};
-  if (!record->ledger.is_open()) return {OutcomeCode::rejected, 0};
+  // Below level 6 the result is always that of 0.5.0, which does not know this item.
+  if (record == nullptr || !record->ledger.is_open()) return {OutcomeCode::rejected, 0};
+  if (record->sealed) return {OutcomeCode::queue_gone, 0};
   if (!record->uses_log() || first_offset(*record) != gap.end) return {};
   const auto first = first_row(*record);
   if (!first || first->offset != gap.end) return {};
