@@ -117,8 +117,7 @@ awaitable<Response> give_up_failed_group(Context& context, Request request) {
 std::span<const Route> failed_group_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "warren/recovery/groups/:group", get_failed_group, Access::administrator},
-      {"POST", "warren/recovery/groups/:group", give_up_failed_group, Access::administrator,
-       Quorum::not_needed},
+      {"POST", "warren/recovery/groups/:group", give_up_failed_group, Access::administrator},
       {"POST", "warren/backup/groups/:group/:source", read_failed_group, Access::administrator,
        Quorum::not_needed},
   });
