@@ -51,7 +51,9 @@ def test_a_single_node_saves_what_it_can_read_and_names_the_rest(fleet, tmp_path
     assert lacking in node.ctl("verify_backup", folder, code=65)
     said = node.ctl("restore", "--queue", "other", "--to-queue", "whole", folder)
     assert f"Restored {COUNT} messages" in said
-    assert lacking in node.ctl("restore", "--queue", "q", "--to-queue", "rest", folder, code=65)
+    for dry_run in (["--dry-run"], []):
+        assert lacking in node.ctl("restore", *dry_run, "--queue", "q", "--to-queue", "rest",
+                                   folder, code=65)
     assert numbers_in(node, "rest") == kept
 
     # With the file repaired for a while, a complete backup has the messages that are damaged later.

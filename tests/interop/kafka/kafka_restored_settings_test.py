@@ -53,6 +53,9 @@ def test_an_unused_topic_that_was_created_again_gets_its_settings_back(
         node: KafkaCluster, client: KafkaClient, tmp_path: pathlib.Path) -> None:
     back_up_and_delete(node, client, "prices", tmp_path)
     client.create_topic("prices")
+    assert "would get the backup's settings" in warnings_of_restore(
+        node, tmp_path, "--dry-run", "--queue", "prices-0")
+    assert client.settings_of("prices", "cleanup.policy") != COMPACT
     for partition in range(2):
         assert warnings_of_restore(node, tmp_path, "--queue", f"prices-{partition}") == ""
     assert client.settings_of("prices", "cleanup.policy") == COMPACT

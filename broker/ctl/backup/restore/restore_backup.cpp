@@ -59,14 +59,7 @@ class RestoreRun {
     if (done && !is_resumed_) done = is_partial() ? check_destinations() : check_cluster_is_new();
     if (done && !is_resumed_) done = check_batches(options_, *records_, without_batches_);
     if (!done) return std::unexpected(done.error());
-    if (options_.has("--dry-run")) {
-      std::ranges::for_each(plan_.warnings, warn_of_restore);
-      if (entry_.replaces_topic)
-        warn_of_restore(
-            "an existing topic of this name would be replaced. Its records would move to another "
-            "topic");
-      return Restored{.backup = name_, .queues = visible_queues()};
-    }
+    if (options_.has("--dry-run")) return end_dry_run();
     if (done = write(); !done) return incomplete(done.error());
     if (done = definitions_.delete_default_users(DefinitionWriter::Whose::caller); !done)
       arrivals_.losses.push_back("warrenctl " + done.error().text +
@@ -93,6 +86,33 @@ class RestoreRun {
     for (const auto& [id, to] : plan_.destinations)
       if (!to.is_hidden) targets.insert(to.target);
     return targets.size();
+  }
+
+  Checked<Restored> end_dry_run() {
+    if (auto compared = write_settings(); !compared) return std::unexpected(compared.error());
+    std::ranges::for_each(plan_.warnings, warn_of_restore);
+    if (entry_.replaces_topic && selection_.topic)
+      warn_of_restore(
+          fmt::format("if topic '{}' exists at the restore, it is replaced, and its records move "
+                      "to another topic",
+                      *selection_.topic));
+    const auto manifest = folder_.manifest(name_);
+    if (!manifest) return std::unexpected(manifest.error());
+    const auto lacking = omission_texts(selected_omissions(*manifest, plan_, selection_));
+    if (!lacking.empty())
+      return failure(
+          fmt::format("the backup is incomplete, and lacks {}. A restore would write the rest",
+                      fmt::join(lacking, "; and ")));
+    return Restored{.backup = name_, .queues = visible_queues()};
+  }
+
+  // A dry run only reports them.
+  Checked<> write_settings() {
+    if (entry_.replaces_topic) return {};
+    const auto differences = restore_settings(options_, saved_, plan_, selection_);
+    if (!differences) return std::unexpected(differences.error());
+    plan_.warnings.insert(plan_.warnings.end(), differences->begin(), differences->end());
+    return {};
   }
 
   Checked<> announce(const json::object& manifest) const {
@@ -249,11 +269,7 @@ class RestoreRun {
   Checked<> write() {
     if (is_resumable())
       if (auto done = journal_.write(entry_); !done) return done;
-    if (!entry_.replaces_topic) {
-      const auto differences = restore_settings(options_, saved_, plan_, selection_);
-      if (!differences) return std::unexpected(differences.error());
-      plan_.warnings.insert(plan_.warnings.end(), differences->begin(), differences->end());
-    }
+    if (auto done = write_settings(); !done) return done;
     if (auto done = lock_topics(options_, journal_, plan_); !done) return done;
     if (entry_.replaces_topic)
       if (auto done = make_way(); !done) return done;

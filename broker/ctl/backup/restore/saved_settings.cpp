@@ -77,6 +77,9 @@ std::string restore_topic_settings(const Options& options, const json::value& sa
   std::string refusal;
   if (is_recreated && has_settings(saved) && !has_settings(present) &&
       is_empty_topic(options, vhost, present)) {
+    if (options.has("--dry-run"))
+      return fmt::format("topic '{}' has been created again, and would get the backup's settings",
+                         name);
     say(options, fmt::format("Restoring the settings of topic '{}'", printable(name)));
     const auto reply =
         call_node(options, {"POST", path_of("warren/kafka/topics", {vhost, name, "settings"}),

@@ -80,6 +80,16 @@ bool selects_saved_state(RecordReader<queue::SavedState>& reader, const StateSco
 
 }  // namespace
 
+std::vector<Omission> selected_omissions(const boost::json::object& manifest,
+                                         const RestorePlan& plan, const Selection& selection) {
+  std::vector<Omission> lacking = omissions_of(manifest);
+  std::erase_if(lacking, [&](const Omission& one) {
+    return one.queue_id == 0 ? selection.is_within_vhost()
+                             : !plan.destinations.contains(one.queue_id);
+  });
+  return lacking;
+}
+
 Checked<std::vector<std::string>> restore_saved_state(const Options& options, const Folder& folder,
                                                       const std::string& name,
                                                       const RestorePlan& plan,
@@ -87,11 +97,7 @@ Checked<std::vector<std::string>> restore_saved_state(const Options& options, co
   const auto manifest = folder.manifest(name);
   if (!manifest) return std::unexpected(manifest.error());
   StateScope scope{plan, selection};
-  std::vector<Omission> lacking = omissions_of(*manifest);
-  std::erase_if(lacking, [&](const Omission& one) {
-    return one.queue_id == 0 ? selection.is_within_vhost()
-                             : !plan.destinations.contains(one.queue_id);
-  });
+  const std::vector<Omission> lacking = selected_omissions(*manifest, plan, selection);
   for (const Omission& one : lacking)
     scope.incomplete_queues.insert(one.queue_id);
   std::vector<std::string> clauses;

@@ -7,9 +7,14 @@
 #include <vector>
 
 #include "broker/ctl/backup/folder.h"
+#include "broker/ctl/backup/omissions.h"
 #include "broker/ctl/backup/restore/restore_plan.h"
 
 namespace warren::ctl::backup {
+
+// Returns the selected things that an incomplete backup lacks.
+std::vector<Omission> selected_omissions(const boost::json::object& manifest,
+                                         const RestorePlan& plan, const Selection& selection);
 
 // Returns a clause for each thing that is selected but not restored, including what the backup
 // lacks. REQUIRES: the messages are restored and counted, because a will adds a message, and a
