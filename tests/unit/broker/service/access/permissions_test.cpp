@@ -18,7 +18,7 @@ class PermissionsTest : public testing::Test {
     permissions_.set("u", "/", index_);
   }
   void apply(const catalog::Command& command) { catalog_.apply(++index_, command, Stamp{0}); }
-  void permit(std::string configure, std::string write, std::string read) {
+  void permit(const std::string& configure, const std::string& write, const std::string& read) {
     apply(catalog::PutPermission{"/", "u", configure, write, read});
   }
   bool may(Access access, Resource resource, std::string_view name) {
