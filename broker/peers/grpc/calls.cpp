@@ -44,7 +44,7 @@ void Calls::ask(const Way& way, const grpc::ByteBuffer& request,
           .PrepareUnaryCall(&call->context, std::string(way.method), request, poller_.queue());
   call->reader->StartCall();
   call->reader->Finish(&call->reply, &call->status,
-                       Poller::tag([=, this, done = std::move(done)](bool) {
+                       poller_.tag([=, this, done = std::move(done)](bool) {
                          if (way.on_status) way.on_status(call->status);
                          if (auth_.on_end(call->status, *way.challenge))
                            ask(way, request, deadline, done);

@@ -11,6 +11,12 @@ namespace warren::peers {
 void Poller::complete(void* tag, bool ok) {
   const std::unique_ptr<Completion> completion(static_cast<Completion*>(take_from_grpc(tag)));
   (*completion)(ok);
+  release();
+}
+
+// A completion may start the next read or write, and gRPC aborts if the queue is shut down by then.
+void Poller::release() {
+  if (--pending_ == 0) queue_->Shutdown();
 }
 
 void Poller::start(std::function<Milliseconds()> tend) {
@@ -29,7 +35,7 @@ void Poller::start(std::function<Milliseconds()> tend) {
 
 void Poller::stop() {
   if (!thread_.joinable()) return;
-  queue_->Shutdown();
+  release();
   thread_.join();
 }
 

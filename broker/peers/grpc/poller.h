@@ -4,6 +4,8 @@
 #pragma once
 
 #include <grpcpp/completion_queue.h>
+#include <atomic>
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <thread>
@@ -22,12 +24,13 @@ class Poller {
 
   // `tend` runs after each completion, and returns how soon it must run again if there is none.
   void start(std::function<Milliseconds()> tend);
-  // Completes the operations in progress. REQUIRES: no further operation is started.
+  // Completes the operations in progress. REQUIRES: only their completions start further ones.
   void stop();
 
   grpc::ServerCompletionQueue* queue() { return queue_.get(); }
   // Returns a tag for exactly one operation on queue().
-  static void* tag(Completion completion) {
+  void* tag(Completion completion) {
+    ++pending_;
     return hand_to_grpc(new Completion(std::move(completion)));
   }
   // Starts an operation. If gRPC completes it immediately, the completion runs on this thread
@@ -35,9 +38,11 @@ class Poller {
   void begin_here(const std::function<void()>& operation);
 
  private:
-  static void complete(void* tag, bool ok);
+  void complete(void* tag, bool ok);
+  void release();
 
   const std::unique_ptr<grpc::ServerCompletionQueue> queue_;
+  std::atomic<std::size_t> pending_ = 1;  // the operations, and one more until stop()
   std::thread thread_;
 };
 

@@ -62,9 +62,9 @@ void Stream::write_next(bool ok) {
   writing_ = next.has_value();
   lock.unlock();
   if (!next) return;
-  start_write(buffer_of(*std::move(next)), Poller::tag([self = shared_from_this()](bool written) {
-                self->write_next(written);
-              }));
+  start_write(buffer_of(*std::move(next)), poller_.tag([self = shared_from_this()](bool written) {
+    self->write_next(written);
+  }));
 }
 
 void Stream::close() {
@@ -75,7 +75,7 @@ void Stream::close() {
 
 void Stream::read(std::move_only_function<void(grpc::ByteBuffer*)> done) {
   start_read(&incoming_,
-             Poller::tag([self = shared_from_this(), done = std::move(done)](bool ok) mutable {
+             poller_.tag([self = shared_from_this(), done = std::move(done)](bool ok) mutable {
                grpc::ByteBuffer message;
                message.Swap(&self->incoming_);
                done(ok ? &message : nullptr);
@@ -100,8 +100,8 @@ void OutgoingStream::open(const std::shared_ptr<grpc::Channel>& channel, std::st
   for (const auto& [key, value] : metadata)
     context_.AddMetadata(key, value);
   call_ = grpc::GenericStub(channel).PrepareCall(&context_, std::string(method), poller_.queue());
-  call_->StartCall(Poller::tag([this, starting = shared_from_this()](bool) {
-    call_->ReadInitialMetadata(Poller::tag([this, self = shared_from_this()](bool ok) {
+  call_->StartCall(poller_.tag([this, starting = shared_from_this()](bool) {
+    call_->ReadInitialMetadata(poller_.tag([this, self = shared_from_this()](bool ok) {
       if (!ok || was_refused(context_)) return finish();
       if (!events_.believes(context_)) {
         close();
@@ -115,7 +115,7 @@ void OutgoingStream::open(const std::shared_ptr<grpc::Channel>& channel, std::st
 }
 
 void OutgoingStream::finish() {
-  call_->Finish(&status_, Poller::tag([this, self = shared_from_this()](bool) {
+  call_->Finish(&status_, poller_.tag([this, self = shared_from_this()](bool) {
     close();
     std::exchange(events_, {}).done(status_);
   }));
@@ -123,23 +123,23 @@ void OutgoingStream::finish() {
 
 void IncomingCall::await(grpc::AsyncGenericService& service, Poller::Completion came) {
   service.RequestCall(&context_, &call_, poller_.queue(), poller_.queue(),
-                      Poller::tag(std::move(came)));
+                      poller_.tag(std::move(came)));
 }
 
 void IncomingCall::accept() {
   call_.SendInitialMetadata(
-      Poller::tag([this, self = shared_from_this()](bool ok) { write_next(ok); }));
+      poller_.tag([this, self = shared_from_this()](bool ok) { write_next(ok); }));
 }
 
 void IncomingCall::answer(std::string bytes) {
   poller_.begin_here([this, &bytes] {
     call_.WriteAndFinish(buffer_of(std::move(bytes)), {}, grpc::Status::OK,
-                         Poller::tag([self = shared_from_this()](bool) {}));
+                         poller_.tag([self = shared_from_this()](bool) {}));
   });
 }
 
 void IncomingCall::refuse(const grpc::Status& status) {
-  call_.Finish(status, Poller::tag([self = shared_from_this()](bool) {}));
+  call_.Finish(status, poller_.tag([self = shared_from_this()](bool) {}));
 }
 
 }  // namespace warren::peers
