@@ -363,6 +363,7 @@ void NodeMetrics::read(const prometheus::Scrape& scrape, std::function<void(Read
   Readings readings;
   if (auto catalog = parts_.node_status.catalog()) readings.catalog = std::move(catalog);
   read_node(readings);
+  readings.catch_up = parts_.node_status.catch_up();
   if (scrape.wants_totals())
     done = adding_link_readings(parts_.settings, parts_.inspector, std::move(done));
   if (contexts_ != nullptr)
@@ -424,6 +425,7 @@ void NodeMetrics::read_node(Readings& readings) const {
   node.started_s = started_ms_ / 1000;
   node.cpu_s = static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
   node.heap = runtime::heap_usage();
+  node.index_bytes = parts_.health.index_memory()->bytes();
   readings.clients.http_logins = parts_.local_node.http_logins();
   const storage::DamageCounts& damage = storage::damage_counts(parts_.database);
   readings.store = {parts_.local_node.store_meter()->syncs(), parts_.committer.write_age(),

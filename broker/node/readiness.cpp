@@ -73,6 +73,11 @@ std::string ReadinessWatch::missing_of(const std::vector<inspect::Group>& groups
   std::string missing = found.text();
   if (const std::uint64_t fetched = snapshots_.bytes(); fetched != 0 && !missing.empty())
     missing += fmt::format("; {} MiB of snapshots received", fetched >> 20);
+  if (const auto left = status_.catch_up(); left.remaining_bytes > 0U && !missing.empty()) {
+    missing += fmt::format("; about {} MiB", (*left.remaining_bytes >> 20) + 1);
+    if (left.remaining_seconds) missing += fmt::format(" and {} s", *left.remaining_seconds);
+    missing += " remain";
+  }
   return missing;
 }
 

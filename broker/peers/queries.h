@@ -50,6 +50,9 @@ struct Survey : Query<proto::SurveyRequest, proto::SurveyReply> {
 struct Sizes : Query<proto::SizesRequest, proto::SizesReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/Sizes";
 };
+struct MissingBytes : Query<proto::MissingBytesRequest, proto::MissingBytesReply> {
+  static constexpr std::string_view method = "/warren.proto.Cluster/MissingBytes";
+};
 struct StoredBytes : Query<proto::StoredBytesRequest, proto::StoredBytesReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/StoredBytes";
 };

@@ -96,6 +96,16 @@ LinkState NodeStatus::links() const {
   return links_;
 }
 
+void NodeStatus::set_catch_up(const inspect::CatchUpState& state) {
+  const std::lock_guard lock(mutex_);
+  catch_up_ = state;
+}
+
+inspect::CatchUpState NodeStatus::catch_up() const {
+  const std::lock_guard lock(mutex_);
+  return catch_up_;
+}
+
 void NodeStatus::add_election(const inspect::Election& election) {
   constexpr std::size_t kept_per_group = 10;
   const std::lock_guard lock(mutex_);

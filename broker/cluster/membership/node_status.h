@@ -1,5 +1,5 @@
 // NodeStatus: this node's status in its cluster, for readers on any thread. It exists from the
-// start of the node. Bootstrap, Member, LinkWatch and Lanes write it.
+// start of the node. Bootstrap, Member, LinkWatch, CatchUpWatch and Lanes write it.
 #pragma once
 
 #include <atomic>
@@ -61,6 +61,9 @@ class NodeStatus {
   void set_links(LinkState links);
   LinkState links() const;
 
+  void set_catch_up(const inspect::CatchUpState& state);
+  inspect::CatchUpState catch_up() const;
+
   // Keeps the latest few elections of each group. A term that is already known is ignored.
   void add_election(const inspect::Election& election);
   std::vector<inspect::Election> elections() const;
@@ -72,6 +75,7 @@ class NodeStatus {
   std::vector<GroupId> led_;
   std::vector<GroupId> abstaining_;
   LinkState links_;
+  inspect::CatchUpState catch_up_;
   std::map<Alarm, std::string> alarms_;
   std::map<GroupId, std::string> damage_, suspensions_;
   std::map<GroupId, std::vector<inspect::Election>> elections_;

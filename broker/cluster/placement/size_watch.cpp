@@ -15,20 +15,14 @@ constexpr Milliseconds sizes_timeout{3000};
 // An estimate of what the log stores for a message besides its body.
 constexpr std::uint64_t bytes_per_message = 64;
 
-// A body that several queues share counts once for each of them.
 std::vector<proto::ReplicaSize> replica_sizes(Lane& lane) {
   std::vector<proto::ReplicaSize> rows;
   for (const raft::GroupId id : lane.groups().driver().groups()) {
     queue_group::QueueReplica* replica = lane.queues().find(GroupId(id.value));
     if (replica == nullptr) continue;
-    std::uint64_t bytes = 0;
-    replica->state().machine().for_each_queue([&bytes](const queue::QueueRecord& record) {
-      bytes += record.messages.octets() + record.aside_octets() +
-               record.messages.rows() * bytes_per_message;
-    });
     proto::ReplicaSize& row = rows.emplace_back();
     row.set_group(id.value);
-    row.set_size_bytes(bytes);
+    row.set_size_bytes(replica_bytes(replica->state().machine()));
   }
   return rows;
 }
@@ -44,6 +38,15 @@ std::vector<SizeSample> samples_of(const std::vector<proto::SizesReply>& replies
 }
 
 }  // namespace
+
+std::uint64_t replica_bytes(const queue::Machine& machine) {
+  std::uint64_t bytes = 0;
+  machine.for_each_queue([&bytes](const queue::QueueRecord& record) {
+    bytes += record.messages.octets() + record.aside_octets() +
+             record.messages.rows() * bytes_per_message;
+  });
+  return bytes;
+}
 
 SizeWatch::SizeWatch(const MemberConfig& config, NodeId self, const Lanes& lanes, peers::Wire& wire)
     : config_(config), self_(self), lanes_(lanes), wire_(wire), timer_(lane().reactor()) {}

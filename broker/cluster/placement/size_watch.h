@@ -3,14 +3,19 @@
 // Lives on the catalog's lane.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "broker/cluster/lane/lanes.h"
 #include "broker/cluster/membership/member_config.h"
 #include "broker/cluster/placement/size_filter.h"
+#include "broker/queue/state/machine.h"
 #include "broker/runtime/timer.h"
 
 namespace warren::cluster {
+
+// The estimated size of a replica. A body that several queues share counts once for each of them.
+std::uint64_t replica_bytes(const queue::Machine& machine);
 
 class SizeWatch {
  public:

@@ -481,11 +481,22 @@ Listing list_members() {
           {"Lists the cluster's nodes and how many replicas each has", "name state copies",
            "The column 'copies' counts the node's replicas, and 'moving' the Raft groups whose "
            "replicas are being moved. The state 'down' means that the node is unreachable, and "
-           "'away' that it has stopped or was declared dead."},
+           "'away' that it has stopped or was declared dead. 'remaining_bytes' and "
+           "'remaining_seconds' estimate what a node needs to catch up, and are empty if that is "
+           "unknown. 'catch_up_rate' is its limit in bytes per second."},
           "Listing members ...",
           "/api/warren/members",
-          {"name", "state", "zone", "copies", "moving"},
-          {{"name"}, {"state"}, {"address"}, {"zone"}, {"voter"}, {"copies"}, {"moving"}}};
+          {"name", "state", "zone", "copies", "moving", "remaining_bytes", "remaining_seconds"},
+          {{"name"},
+           {"state"},
+           {"address"},
+           {"zone"},
+           {"voter"},
+           {"copies"},
+           {"moving"},
+           {"remaining_bytes"},
+           {"remaining_seconds"},
+           {"catch_up_rate"}}};
 }
 
 Listing list_groups() {

@@ -6,6 +6,7 @@
 #include <iostream>
 #include <thread>
 
+#include "broker/base/catch_up_rate.h"
 #include "broker/config/values.h"
 #include "broker/ctl/command.h"
 #include "broker/ctl/placement/rebalance.h"
@@ -257,6 +258,23 @@ int set_cluster_name(const Options& options) {
   return put(options, "/api/cluster-name", {{"name", options.argument(0)}});
 }
 
+int set_catch_up_rate(const Options& options) {
+  const std::string path = fmt::format("/api/global-parameters/{}", catch_up_rate_parameter);
+  std::string_view text = options.arguments[0];
+  if (text == "default") {
+    say(options, "Setting the catch-up rate of all nodes to the default ...");
+    return erase(options, path, {"the rate is the default already", exit_ok});
+  }
+  if (text.ends_with("/s")) text.remove_suffix(2);
+  const auto rate = config::parse_bytes(text);
+  if (!rate || !is_catch_up_rate(*rate))
+    return report_usage(
+        "RATE must be a size per second from 1MiB to 1TiB, such as 200MiB, or 'default'");
+  say(options,
+      fmt::format("Setting the catch-up rate of all nodes to {} bytes per second ...", *rate));
+  return put(options, path, {{"value", *rate}});
+}
+
 int enable_feature_flag(const Options& options) {
   say(options, fmt::format("Enabling feature flag \"{}\" ...", options.argument(0)));
   const json::value flags = options.as_rabbitmq() ? peek(options, "/api/feature-flags") : nullptr;
@@ -301,6 +319,13 @@ constexpr Command members[] = {
      change_cluster_node_type, Prints::nothing},
     {"set_cluster_name", Help("Renames the cluster", "production"), "NAME", 1, 1, set_cluster_name,
      Prints::nothing},
+    {"set_catch_up_rate",
+     Help("Sets how fast each node receives replicas while clients are active", "200MiB",
+          "RATE is a size per second. It applies to all nodes within seconds, also to running "
+          "transfers, and survives restarts. The default is 30 MiB, or what copies the node's data "
+          "in four hours if that is more. 'list_members name catch_up_rate' shows each node's "
+          "rate."),
+     "RATE|default", 1, 1, set_catch_up_rate, Prints::nothing},
     {"enable_feature_flag",
      Help("Enables a feature flag, or all of them", "all",
           "Afterwards, the nodes cannot be downgraded to a version that lacks the feature."),

@@ -526,10 +526,11 @@ void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::NodeAl
 void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::Liveness> done) {
   const auto catalog = status_.catalog();
   if (!catalog) return done({});
-  gather_.probe([catalog, done = std::move(done)](const std::vector<NodeId>& answered) mutable {
+  gather_.probe([catalog, done = std::move(done)](ScatterGather::Probed answered) mutable {
     std::vector<inspect::Liveness> rows;
     catalog->for_each_node([&](const catalog::NodeInfo& node) {
-      rows.push_back({node.name, std::ranges::count(answered, node.id) != 0});
+      const bool running = answered.contains(node.id);
+      rows.push_back({node.name, running, answered[node.id]});
     });
     done(std::move(rows));
   });

@@ -18,6 +18,7 @@
 namespace warren {
 
 // The values of InspectRequest.version.
+inline constexpr std::uint32_t probe_version = 0;   // a CatchUpState in inspect::Form::sized
 inline constexpr std::uint32_t counts_version = 6;  // rows in inspect::Form::full
 inline constexpr std::uint32_t sized_version = 7;   // rows in inspect::Form::sized
 

@@ -81,6 +81,8 @@ void QueryServer::start(peers::Wire& wire, const cluster::Lanes& lanes) {
           reply.set_rows(std::move(rows));
           respond(reply);
         };
+        if (request.version() == probe_version)
+          return done(encode_rows(std::vector{sources_.status.catch_up()}, Form::sized));
         if (request.version() == legacy::version)
           return legacy::answer(sources_, lanes, request.kind(), done);
         std::optional<Query> query;

@@ -86,23 +86,27 @@ std::vector<std::string> ScatterGather::missing_nodes(const Answers& got) const 
   return names;
 }
 
-// Every release answers a query of an unknown version at once, without involving a reactor.
-void ScatterGather::probe(inspect::Done<NodeId> done) {
+// Every release answers a probe at once, without involving a reactor. Release 0.5.0 sends no row.
+void ScatterGather::probe(std::move_only_function<void(Probed)> done) {
   struct Probes {
     std::size_t left;
-    inspect::Done<NodeId> done;
-    std::vector<NodeId> answered{};
+    std::move_only_function<void(Probed)> done;
+    Probed answered{};
   };
   const std::vector<NodeId> nodes = wire_.responsive_nodes();
   const auto probes = std::make_shared<Probes>(nodes.size(), std::move(done));
+  const auto take = [probes](NodeId node, const std::optional<proto::InspectReply>& reply) {
+    if (reply) {
+      const auto rows =
+          inspect::decode_rows<inspect::CatchUpState>(reply->rows(), inspect::Form::sized);
+      probes->answered[node] = rows.empty() ? inspect::CatchUpState() : rows.front();
+    }
+    if (--probes->left == 0) probes->done(std::move(probes->answered));
+  };
   for (const NodeId node : nodes)
-    wire_.ask<peers::Inspect>(node, request_of("", 0), probe_timeout,
-                              [this, probes, node](const auto& reply) {
-                                worker_.post([probes, node, has_answered = reply.has_value()] {
-                                  if (has_answered) probes->answered.push_back(node);
-                                  if (--probes->left == 0)
-                                    probes->done(std::move(probes->answered));
-                                });
+    wire_.ask<peers::Inspect>(node, request_of("", probe_version), probe_timeout,
+                              [this, take, node](const auto& reply) {
+                                worker_.post([take, node, reply] { take(node, reply); });
                               });
 }
 

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <iterator>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -26,8 +27,9 @@ class ScatterGather {
                 runtime::Scheduler& worker)
       : status_(node_status), wire_(wire), worker_(worker) {}
 
-  // Returns the nodes that answer an empty query in time.
-  void probe(inspect::Done<NodeId> done);
+  // Returns the nodes that answer an empty query in time, with what they report.
+  using Probed = std::map<NodeId, inspect::CatchUpState>;
+  void probe(std::move_only_function<void(Probed)> done);
   // The members that are connected, but silent.
   std::vector<inspect::SilentNode> silent_nodes() const;
 

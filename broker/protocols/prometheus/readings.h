@@ -11,6 +11,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/catalog/snapshot.h"
+#include "broker/inspect/cluster_rows.h"
 #include "broker/inspect/ledger/ledger_row.h"
 #include "broker/inspect/ledger/queue_loss.h"
 #include "broker/inspect/link_problems.h"
@@ -47,6 +48,7 @@ struct NodeReading {
   double cpu_s = 0;
   std::vector<double> reactor_cpu_s;
   std::optional<runtime::HeapUsage> heap;
+  std::uint64_t index_bytes = 0;
   std::map<std::string, AuthBackendReading> auth_backends{
       {"http", {}}, {"ldap", {}}, {"oauth2", {}}};
   std::vector<inspect::Certificate> certificates;
@@ -213,6 +215,7 @@ struct Readings {
   StoreReading store;
   std::vector<GroupReading> groups;
   std::vector<ReplicaReading> replicas;
+  inspect::CatchUpState catch_up;
   std::vector<QueueReading> queues;
   std::vector<const catalog::QueueInfo*> followed_queues;  // led by another node
   metrics::Deaths deaths{};

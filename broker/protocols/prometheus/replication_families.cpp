@@ -1,6 +1,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
+#include <optional>
 
 #include "broker/protocols/prometheus/families.h"
 
@@ -92,6 +94,20 @@ void add_groups(Page& page, const Readings& readings) {
                 });
 }
 
+void add_catch_up(Page& page, const inspect::CatchUpState& state) {
+  const auto add = [&page](const Metric& metric, std::optional<std::uint64_t> estimate) {
+    page.add_samples(metric, [estimate](Text& text) {
+      if (estimate) text.sample(static_cast<double>(*estimate));
+    });
+  };
+  add({"warren_catch_up_remaining_bytes", gauge,
+       "Estimate of the data that this node's replicas still lack; absent if unknown"},
+      state.remaining_bytes);
+  add({"warren_catch_up_remaining_seconds", gauge,
+       "Estimate of the time until this node's replicas are in sync; absent if unknown"},
+      state.remaining_seconds);
+}
+
 void add_store(Page& page, const StoreReading& store) {
   const metrics::Syncs& syncs = store.syncs;
   if (page.begin_family("node_persister_metrics")) {
@@ -132,6 +148,7 @@ void add_replication_families(Page& page, const Readings& readings) {
   if (page.begin_family("ra_metrics")) {
     add_ra(page, readings.groups);
     add_groups(page, readings);
+    add_catch_up(page, readings.catch_up);
   }
   add_store(page, readings.store);
 }

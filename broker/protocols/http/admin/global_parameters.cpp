@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 
+#include "broker/base/catch_up_rate.h"
 #include "broker/base/counted_nacks.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/config/settings.h"
@@ -69,6 +70,8 @@ awaitable<Response> delete_global_parameter(Context& context, Request request) {
   if (!request.is_policymaker()) co_return not_authorised("Not policymaker user");
   const auto catalog = context.catalog();
   const std::string name = request.at("name");
+  if (name == catch_up_rate_parameter && !request.is_administrator())
+    co_return not_authorised("Not administrator user");
   // The default name of a cluster is the name of its first node.
   if (catalog && name == cluster_name_parameter && !catalog->roster().nodes.empty())
     co_return co_await name_cluster(context, request,
@@ -98,6 +101,12 @@ awaitable<Response> put_global_parameter(Context& context, Request request) {
   if (!value) co_return value.error();
   const std::string name = request.at("name");
   if (name == cluster_name_parameter) co_return co_await name_cluster(context, request, *value);
+  if (name == catch_up_rate_parameter && !request.is_administrator())
+    co_return not_authorised("Not administrator user");
+  if (name == catch_up_rate_parameter && !parse_catch_up_rate(json::serialize(*value)))
+    co_return bad_request(
+        fmt::format("'{}' must be a whole number of bytes per second from {} to {}, without quotes",
+                    name, min_catch_up_rate, max_catch_up_rate));
   if (name.starts_with(counts_nacks_parameter("")) && !value->is_bool())
     co_return bad_request(fmt::format("'{}' must be true or false, without quotes", name));
   co_return co_await store_parameter(context, request,

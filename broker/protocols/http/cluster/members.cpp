@@ -12,6 +12,7 @@
 #include <boost/json/object.hpp>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <span>
 #include <string>
@@ -43,8 +44,16 @@ const char* state_of(const catalog::NodeInfo& node, bool is_down) {
   return node.leaving ? "leaving" : node.drained() ? "drained" : is_down ? "down" : "running";
 }
 
-json::object member_json(const catalog::NodeInfo& node, const catalog::Roster& roster,
-                         bool is_down) {
+json::value estimate_json(std::optional<std::uint64_t> estimate) {
+  return estimate ? json::value(*estimate) : json::value();
+}
+
+bool is_unreachable_from(const Context& context, const inspect::Liveness& node) {
+  return !node.running && node.node != context.settings.node_name;
+}
+
+json::object member_json(const catalog::NodeInfo& node, const catalog::Roster& roster, bool is_down,
+                         const inspect::CatchUpState& catch_up) {
   const auto moves = [&](const catalog::GroupInfo& group) {
     return group.changed && !group.settled && group.names(node.id);
   };
@@ -58,7 +67,10 @@ json::object member_json(const catalog::NodeInfo& node, const catalog::Roster& r
           {"zone", node.description ? node.description->zone : ""},
           {"voter", seat != nullptr && seat->voter},
           {"copies", roster.replicas_on(node.id)},
-          {"moving", std::ranges::count_if(roster.groups, moves)}};
+          {"moving", std::ranges::count_if(roster.groups, moves)},
+          {"remaining_bytes", estimate_json(catch_up.remaining_bytes)},
+          {"remaining_seconds", estimate_json(catch_up.remaining_seconds)},
+          {"catch_up_rate", catch_up.rate == 0 ? json::value() : json::value(catch_up.rate)}};
 }
 
 std::optional<std::string> why_not_to_forget(const std::vector<NodeId>& nodes,
@@ -87,10 +99,14 @@ awaitable<Response> get_members(Context& context, Request request) {
   const catalog::Roster roster = catalog ? catalog->roster() : catalog::Roster();
   if (roster.nodes.empty())
     co_return refusal({ReplyCode::internal_error, "this node has not joined a cluster yet"});
-  const auto down = co_await unreachable_nodes(context);
+  const auto probed = co_await collect<inspect::Liveness>(context.inspector, "");
   json::array rows;
-  for (const catalog::NodeInfo& node : roster.nodes)
-    rows.push_back(member_json(node, roster, down.contains(node.name)));
+  for (const catalog::NodeInfo& node : roster.nodes) {
+    const auto at = std::ranges::find(probed, node.name, &inspect::Liveness::node);
+    rows.push_back(at == probed.end() ? member_json(node, roster, false, {})
+                                      : member_json(node, roster, is_unreachable_from(context, *at),
+                                                    at->catch_up));
+  }
   co_return list_response(request, std::move(rows));
 }
 
@@ -209,7 +225,7 @@ std::expected<NodeId, Response> node_named(const catalog::Snapshot& catalog,
 awaitable<std::set<std::string>> unreachable_nodes(Context& context) {
   std::set<std::string> names;
   for (const auto& node : co_await collect<inspect::Liveness>(context.inspector, ""))
-    if (!node.running && node.node != context.settings.node_name) names.insert(node.node);
+    if (is_unreachable_from(context, node)) names.insert(node.node);
   co_return names;
 }
 

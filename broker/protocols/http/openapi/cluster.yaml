@@ -202,6 +202,12 @@ schemas:
       voter: boolean. Whether it votes in the catalog's group.
       copies: integer. The Raft groups that have a replica on it.
       moving: integer. Its groups whose replicas are still being changed.
+      remaining_bytes: integer or null. An estimate of the data that its replicas still lack. Null
+        if it or a leader does not answer, and below feature level 6.
+      remaining_seconds: integer or null. An estimate of the time until it has that data. Also null
+        while it does not gain on the leaders.
+      catch_up_rate: integer or null. The bytes per second at which it receives replicas while
+        clients are active. The global parameter `warren_catch_up_rate` sets it.
   RaftGroup:
     fields:
       group: integer

@@ -6,7 +6,7 @@ import { Badge, Pending, State } from "../components/status";
 import { Value } from "../components/values";
 import { type Column, numberColumn } from "../lists/columns";
 import { Table } from "../lists/Table";
-import { formatBytes, formatCount, formatDuration, missing } from "../text/format";
+import { formatBytes, formatCount, formatDuration, formatSeconds, missing } from "../text/format";
 import { type ClusterNode, isDown, type Member, memberState, useMembers } from "./model";
 import { NodeActions } from "./NodeActions";
 import "./cluster.css";
@@ -43,6 +43,13 @@ function Usage({ value, limit, share }: { value: string; limit: string; share: n
 
 const ratio = (part = 0, whole = 0) => part / Math.max(whole, 1);
 
+function CatchUp({ member }: { member: Member }) {
+  const { remaining_bytes: bytes, remaining_seconds: seconds } = member;
+  if (!bytes || isDown(member.name)) return null;
+  const time = seconds ? `, about ${formatSeconds(seconds)}` : "";
+  return <Badge tone="warning">{`${formatBytes(bytes)} to copy${time}`}</Badge>;
+}
+
 export function NodeState({ node }: { node: Row }) {
   return (
     <span class="row">
@@ -50,6 +57,7 @@ export function NodeState({ node }: { node: Row }) {
       {node.mem_alarm && <Badge tone="critical">memory alarm</Badge>}
       {node.disk_free_alarm && <Badge tone="critical">disk alarm</Badge>}
       {node.moving > 0 && <Badge tone="warning">{`${node.moving} moving`}</Badge>}
+      <CatchUp member={node} />
     </span>
   );
 }

@@ -34,6 +34,9 @@ export interface Member {
   /** The number of its replicas. */
   copies: number;
   moving: number;
+  /** Estimates of what it needs to catch up. A node of an older version omits them. */
+  remaining_bytes?: number | null;
+  remaining_seconds?: number | null;
 }
 
 export interface RaftGroup {

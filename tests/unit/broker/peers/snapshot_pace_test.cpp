@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t piece = SnapshotPace::shared_rate / 100;  // 10 ms worth
+constexpr std::size_t piece = SnapshotPace::initial_rate / 100;  // 10 ms worth
 
 class SnapshotPaceTest : public testing::Test {
  protected:
@@ -54,33 +54,15 @@ TEST_F(SnapshotPaceTest, ClientsThatSendNowAndThenCount) {
   EXPECT_EQ(pace.next(piece, false, now), now) << "they have gone";
 }
 
-TEST_F(SnapshotPaceTest, GainsOnALogHoweverFastThatGrows) {
-  for (const std::uint64_t growth : {0u, 10u << 20, 100u << 20, 1000u << 20}) {
-    SnapshotPace stream;
-    const auto begin = now;
-    std::uint64_t sent = 0, grown = 0;
-    for (; now - begin < 10s; sent += piece) {
-      grown =
-          growth * static_cast<std::uint64_t>((now - begin) / 1s);  // in steps, as snapshots come
-      if (!stream.covers_growth(piece, 12345 + grown)) now = stream.next(piece, true, now);
-    }
-    // The last second follows the last step of growth.
-    const std::uint64_t expected =
-        std::max(10 * SnapshotPace::shared_rate, 2 * grown + SnapshotPace::shared_rate);
-    EXPECT_NEAR(static_cast<double>(sent), static_cast<double>(expected),
-                0.2 * SnapshotPace::shared_rate);
-  }
-}
-
-TEST_F(SnapshotPaceTest, GrowthBeforeTheStreamGivesNoCredit) {
-  EXPECT_FALSE(pace.covers_growth(piece, 1u << 30));
-}
-
-TEST_F(SnapshotPaceTest, ABacklogThatRisesAndFallsCountsOnce) {
-  int covered = 0;
-  for (std::uint64_t step = 0; step < 100; ++step)
-    covered += pace.covers_growth(piece, step % 2 * 2 * piece) ? 1 : 0;
-  EXPECT_EQ(covered, 2);
+TEST_F(SnapshotPaceTest, ANewRateAppliesToARunningTransfer) {
+  for (int i = 0; i < 100; ++i)
+    now = pace.next(piece, true, now);
+  pace.set_rate(10 * SnapshotPace::initial_rate);
+  const auto begin = now;
+  for (int i = 0; i < 1000; ++i)
+    now = pace.next(piece, true, now);
+  EXPECT_GE(now - begin, 990ms);
+  EXPECT_LE(now - begin, 1010ms);
 }
 
 TEST_F(SnapshotPaceTest, TimeLostIsNotMadeUpForByABurst) {
