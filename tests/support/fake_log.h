@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -135,6 +136,9 @@ class FakeLog final : public service::Log {
   }
   void replicas(QueueId stream, Done<service::LogReplicas> done) override {
     answer(streams_[stream], placement, std::move(done));
+  }
+  void check_current(NodeId node, GroupId, QueueId, std::function<void(bool)> done) override {
+    reactor_.post([is_current = node == placement.leader, done] { done(is_current); });
   }
 
   service::LogReplicas placement{NodeId(1), Term(1), {NodeId(1)}};

@@ -39,6 +39,10 @@ struct LogRead {
   // Markers and aborted rows never match. REQUIRES: the read does not wait.
   std::optional<std::uint64_t> from_time_ms{};
   Isolation isolation = Isolation::committed;
+  // For a read that does not wait: the leader has reported this end for its isolation. If the
+  // replica on the reader's node is current, but has no row yet, it gets a moment to reach that end
+  // before another node is asked. It is not sent between nodes.
+  Ordinal known_end{};
 };
 
 // Counts the rows of a page against the limits of its request.

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -54,6 +55,10 @@ class Log {
   // The offset of the first committed row with that time or a later one, or else the stable offset.
   virtual void find_time(QueueId stream, std::uint64_t timestamp_ms, Done<Ordinal> done) = 0;
   virtual void replicas(QueueId stream, Done<LogReplicas> done) = 0;
+  // Asks that node whether it has a current replica of the group, which holds `stream`. A node that
+  // does not answer has none, but that result can take seconds.
+  virtual void check_current(NodeId node, GroupId group, QueueId stream,
+                             std::function<void(bool)> done) = 0;
 
   // The other nodes that are connected, and are not known to hang or to be cut off.
   virtual std::vector<NodeId> responsive_nodes() const = 0;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "broker/catalog/arguments.h"
@@ -114,6 +115,18 @@ void ReplicaLog::find_time(QueueId stream, std::uint64_t timestamp_ms, Done<Ordi
 void ReplicaLog::replicas(QueueId stream, Done<LogReplicas> done) {
   begin({.question = LogQuestion::replicas, .read = {stream}},
         selecting(std::move(done), &Answer::replicas));
+}
+
+// Only a current replica lets a read wait beyond the end, even if it is for no time.
+void ReplicaLog::check_current(NodeId node, GroupId group, QueueId stream,
+                               std::function<void(bool)> done) {
+  const LogRead read{
+      .stream = stream, .from = Ordinal(INT64_MAX), .isolation = Isolation::uncommitted};
+  const std::function<void(Answer)> answered =
+      guard_.guard([done = std::move(done)](const Answer& answer) {
+        done(answer.verdict == ReplicaVerdict::at_end);
+      });
+  replicas_.ask(node, {.group = group, .read = read}, {runtime::posting(reactor_, answered)});
 }
 
 ReplicaLog::ReadKey ReplicaLog::key_of(const LogRead& read) {

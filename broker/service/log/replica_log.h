@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -34,6 +35,8 @@ class ReplicaLog final : public Log {
   void bounds(QueueId stream, Done<LogBounds> done) override;
   void find_time(QueueId stream, std::uint64_t timestamp_ms, Done<Ordinal> done) override;
   void replicas(QueueId stream, Done<LogReplicas> done) override;
+  void check_current(NodeId node, GroupId group, QueueId stream,
+                     std::function<void(bool)> done) override;
   std::vector<NodeId> responsive_nodes() const override { return replicas_.responsive_nodes(); }
   std::vector<NodeId> stranded_nodes() const override { return replicas_.stranded_nodes(); }
   bool may_be_cut_off() const override { return replicas_.may_be_cut_off(); }

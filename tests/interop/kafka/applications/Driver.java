@@ -24,6 +24,7 @@ public class Driver {
     settings.put("group.id", words[2]);
     settings.put("auto.offset.reset", "earliest");
     if (words.length > 3) settings.put("isolation.level", words[3]);
+    if (words.length > 4) settings.put("client.rack", words[4]);
     var text = new StringDeserializer();
     while (true) {
       try (var consumer = new KafkaConsumer<>(settings, text, text)) {

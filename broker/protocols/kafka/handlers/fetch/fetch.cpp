@@ -2,11 +2,13 @@
 // read_committed omits aborted batches, so its list of aborted transactions is always empty.
 #include <cstddef>
 #include <memory>
+#include <utility>
 
 #include "broker/protocols/kafka/handlers/fetch/fetch_sessions.h"
 #include "broker/protocols/kafka/handlers/fetch/fetched_streams.h"
 #include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
 #include "broker/protocols/kafka/handlers/fetch/pending_fetch.h"
+#include "broker/protocols/kafka/handlers/fetch/preferred_replicas.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
 
 namespace warren::kafka {
@@ -17,7 +19,10 @@ namespace {
 class Fetcher final : public ConnectionPart {
  public:
   explicit Fetcher(ConnectionContext& context)
-      : history_{service::ChannelStats(context.client)}, sessions_(context), streams_(context) {}
+      : history_{service::ChannelStats(context.client)},
+        sessions_(context),
+        streams_(context),
+        replicas_(context, history_.redirects) {}
 
   void start(const Call<FetchRequest>& call) {
     pending_.reset();
@@ -25,11 +30,16 @@ class Fetcher final : public ConnectionPart {
     if (!found) return call.answer({.error = found.error()});
     (*found)->prepare(call.guard([this, call, session = *found] {
       streams_.note(*session);
-      pending_ = std::make_unique<PendingFetch>(call, session, history_);
+      const auto begin = [this, call, session](Redirects redirects) {
+        pending_ = std::make_unique<PendingFetch>(call, session, history_, std::move(redirects));
+      };
+      if (call.request().rack.empty()) return begin({});
+      replicas_.choose(*session, call.request().rack, call.guard(begin));
     }));
   }
   void on_tick(BootTime now) override {
     sessions_.on_tick(now);
+    history_.redirects.forget_old(now);
     if (pending_) pending_->on_tick();
     go_on();
     streams_.on_tick(now, pending_ != nullptr);
@@ -47,6 +57,7 @@ class Fetcher final : public ConnectionPart {
   FetchHistory history_;
   FetchSessions sessions_;
   FetchedStreams streams_;
+  PreferredReplicas replicas_;
   std::unique_ptr<PendingFetch> pending_;
 };
 

@@ -72,6 +72,7 @@ PartitionStates FetchSession::find_streams() const {
 void FetchSession::adopt(PartitionStates states) {
   if (is_intact_ && std::ranges::equal(states, states_, is_same_source)) return;
   wait_.reset();
+  next_zone_check = BootTime(0);
   states_ = std::move(states);
   for (std::size_t slot = 0; slot < states_.size(); ++slot)
     if (has_negative_offset(set_.positions()[slot]) && !states_[slot].has_failed())

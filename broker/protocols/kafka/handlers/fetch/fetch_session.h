@@ -39,9 +39,10 @@ class FetchSession {
   const PartitionStates& states() const { return states_; }
   FetchWait& wait();
 
-  std::int32_t id = 0;     // 0 if the client does not know of the session
-  bool is_kept = false;    // and charged, by FetchSessions
-  QueueId first_unserved;  // replaces that of FetchHistory if there is an id
+  std::int32_t id = 0;          // 0 if the client does not know of the session
+  bool is_kept = false;         // and charged, by FetchSessions
+  QueueId first_unserved;       // replaces that of FetchHistory if there is an id
+  BootTime next_zone_check{0};  // by PreferredReplicas; new partitions are checked at once
 
  private:
   PartitionStates find_streams() const;

@@ -75,7 +75,8 @@ void PartitionReader::read() {
                            .max_bytes = static_cast<std::uint32_t>(bytes),
                            .waits = false,
                            .obeys_pause = false,
-                           .isolation = task_.isolation},
+                           .isolation = task_.isolation,
+                           .known_end = task_.awaits_own_replica ? task_.end : Ordinal()},
                           [this](Result<service::LogPage> page) { on_page(std::move(page)); });
 }
 

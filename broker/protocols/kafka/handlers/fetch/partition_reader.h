@@ -46,6 +46,7 @@ class PartitionReader {
     bool is_compacted = false;     // as in LogExtent
     catalog::LeaderEpochs epochs{};
     service::Isolation isolation = service::Isolation::committed;
+    bool awaits_own_replica = false;  // see LogRead::known_end
   };
   struct Outcome {
     Pieces batches;

@@ -1,8 +1,11 @@
 #include "broker/protocols/kafka/handlers/fetch/pending_fetch.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
+#include "broker/protocols/kafka/broker_list.h"
+#include "broker/protocols/kafka/handlers/fetch/zone_replicas.h"
 #include "broker/runtime/log.h"
 
 namespace warren::kafka {
@@ -24,13 +27,14 @@ std::uint32_t byte_limit(std::int32_t requested) {
 }  // namespace
 
 PendingFetch::PendingFetch(Call<FetchRequest> call, std::shared_ptr<FetchSession> session,
-                           FetchHistory& history)
+                           FetchHistory& history, Redirects redirects)
     : call_(std::move(call)),
       context_(call_.context()),
       history_(history),
       session_(std::move(session)),
       states_(session_->states()),
       positions_(session_->set().positions()),
+      redirects_(std::move(redirects)),
       began_(context_.node().reactor().now()),
       memory_(context_.node().memory(), service::Pool::output),
       set_memory_(context_.node().memory(), service::Pool::requests),
@@ -47,7 +51,8 @@ PendingFetch::PendingFetch(Call<FetchRequest> call, std::shared_ptr<FetchSession
   const auto max_bytes =
       std::min<std::uint32_t>(byte_limit(request.max_bytes), largest_fetch_bytes);
   const std::uint32_t min_bytes = std::min(byte_limit(request.min_bytes), std::max(max_bytes, 1u));
-  const Milliseconds max_wait(states_.empty() ? 0 : std::max(request.max_wait_ms, 0));
+  const Milliseconds max_wait(
+      states_.empty() || !redirects_.empty() ? 0 : std::max(request.max_wait_ms, 0));
   wait_.begin({start_, min_bytes, max_bytes, max_wait, isolation_of(request.isolation_level)},
               [this] { begin_reading(); });
 }
@@ -97,6 +102,8 @@ void PendingFetch::begin_reading() {
   if (is_answered()) return;
   session_->follow_catalog();
   shares_ = plan_fetch(states_, positions_, start_, budget_bytes());
+  std::erase_if(shares_,
+                [this](const auto& share) { return redirects_.contains(share.partition); });
   std::size_t bytes = 0;
   for (const FetchShare& share : shares_)
     bytes += share.bytes;
@@ -116,6 +123,9 @@ void PendingFetch::begin_reading() {
 
 void PendingFetch::start_readers() {
   const std::uint32_t max_bytes = byte_limit(call_.request().max_bytes);
+  const std::string_view zone = call_.request().rack;
+  const bool stays_in_zone =
+      !zone.empty() && is_in_zone(context_.catalog().node(context_.node().session_id().node), zone);
   while (readers_.size() < std::min(shares_.size(), done_readers_ + max_partition_readers)) {
     const FetchShare& share = shares_[readers_.size()];
     const PartitionState& state = states_[share.partition];
@@ -130,7 +140,8 @@ void PendingFetch::start_readers() {
                                       .may_exceed = readers_.empty(),
                                       .is_compacted = state.extent->is_compacted,
                                       .epochs = state.epochs,
-                                      .isolation = state.isolation});
+                                      .isolation = state.isolation,
+                                      .awaits_own_replica = stays_in_zone});
   }
 }
 
@@ -189,8 +200,20 @@ FetchResponse::Partition PendingFetch::report(std::size_t slot, Served& served) 
   if (out.error == ErrorCode::unknown_topic_or_partition && session_->uses_ids() &&
       !session_->find_topic(*session_->set().members()[slot].topic))
     out.error = ErrorCode::unknown_topic_id;
+  // Clients return to the leader after an error, so it must be reported here.
+  if (const auto to = redirects_.find(slot); to != redirects_.end() && out.error == ErrorCode::none)
+    redirect(slot, to->second, out);
   session_->note_report(slot, out);
   return out;
+}
+
+// The next request is checked too, because the consumer may not follow.
+void PendingFetch::redirect(std::size_t slot, NodeId node, FetchResponse::Partition& out) {
+  out.preferred_read_replica = broker_id(node);
+  out.records = {};
+  history_.redirects.note_redirect(states_[slot].stream, positions_[slot].offset,
+                                   context_.node().reactor().now());
+  session_->next_zone_check = BootTime(0);
 }
 
 void PendingFetch::report_all(Served& served, FetchResponse& response) {
@@ -209,7 +232,7 @@ void PendingFetch::report_changes(Served& served, FetchResponse& response) {
   const FetchSet& set = session_->set();
   const FetchSet::TopicKey* last_topic = nullptr;
   for (std::size_t slot = 0; slot < states_.size(); ++slot) {
-    const bool is_reported = set.is_reported(slot, states_[slot]);
+    const bool is_reported = set.is_reported(slot, states_[slot]) && !redirects_.contains(slot);
     if (is_reported && positions_[slot].offset == set.members()[slot].end) continue;
     FetchResponse::Partition out = report(slot, served);
     if (is_reported && out.error == ErrorCode::none && out.records.empty()) continue;

@@ -17,6 +17,8 @@
 #include "broker/protocols/kafka/codec/messages/fetch.h"
 #include "broker/protocols/kafka/handlers/fetch/fetch_session.h"
 #include "broker/protocols/kafka/handlers/fetch/partition_reader.h"
+#include "broker/protocols/kafka/handlers/fetch/preferred_replicas.h"
+#include "broker/protocols/kafka/handlers/fetch/redirect_history.h"
 #include "broker/service/log/large_rows/row_hold.h"
 #include "broker/service/stats/channel_stats.h"
 
@@ -34,13 +36,14 @@ struct FetchHistory {
   QueueId first_unserved{};  // had records, but got none; the next response begins with it
   std::list<HeldRow> held_rows{};
   BootTime next_warning{0};
+  RedirectHistory redirects{};
 };
 
 class PendingFetch {
  public:
   // `history` must outlive it. REQUIRES: the session is prepared.
   PendingFetch(Call<FetchRequest> call, std::shared_ptr<FetchSession> session,
-               FetchHistory& history);
+               FetchHistory& history, Redirects redirects);
   ~PendingFetch();
   PendingFetch(const PendingFetch&) = delete;
   PendingFetch& operator=(const PendingFetch&) = delete;
@@ -62,6 +65,7 @@ class PendingFetch {
   void take_outcome(std::size_t share, FetchResponse::Partition& out, std::size_t& left);
   FetchResponse::Partition describe(std::size_t slot) const;
   FetchResponse::Partition report(std::size_t slot, Served& served);
+  void redirect(std::size_t slot, NodeId node, FetchResponse::Partition& out);
   void report_all(Served& served, FetchResponse& response);
   void report_changes(Served& served, FetchResponse& response);
   void note_unserved(const Served& served);
@@ -72,6 +76,7 @@ class PendingFetch {
   const std::shared_ptr<FetchSession> session_;
   const PartitionStates& states_;
   const std::span<const FetchPosition> positions_;
+  const Redirects redirects_;
   std::size_t start_ = 0;
   const BootTime began_;
   service::Charge memory_, set_memory_;

@@ -145,6 +145,54 @@ TEST_F(LogReads, TheLeaderAnswersForAFollowerThatLacksAConfirmedWrite) {
   EXPECT_EQ(network.reactor.now(), began);
 }
 
+TEST_F(LogReads, AFollowerReachesAKnownEndWithoutAskingAnotherNode) {
+  fill(1);
+  network.without_appends = {follower};
+  fill(1);
+  const std::size_t queries = network.queries;
+  const auto page =
+      begin_read(follower, {.from = Ordinal(1), .waits = false, .known_end = Ordinal(2)});
+  settle();
+  EXPECT_FALSE(*page);
+  network.without_appends = {};
+  fill(1);
+  EXPECT_EQ(offsets_of(await(page)).at(0), 1u);
+  EXPECT_EQ(network.queries, queries);
+}
+
+TEST_F(LogReads, AnotherNodeAnswersForAFollowerThatMissesAKnownEnd) {
+  fill(1);
+  network.without_appends = {follower};
+  fill(1);
+  const LogRead request{.from = Ordinal(1), .waits = false, .known_end = Ordinal(2)};
+  const auto page = begin_read(follower, request);
+  EXPECT_TRUE(wait_until([&] { return page->has_value(); }, Milliseconds(700)));
+  EXPECT_EQ(offsets_of(await(page)), range(1, 2));
+  wait(Milliseconds(1000));
+  const BootTime began = network.reactor.now();
+  EXPECT_EQ(offsets_of(read(follower, request)), range(1, 2));
+  EXPECT_EQ(network.reactor.now(), began) << "a replica that is not current has waited";
+}
+
+TEST_F(LogReads, ANodeSaysWhetherItsReplicaIsCurrent) {
+  const auto is_current = [this](NodeId asked) {
+    const auto result = std::make_shared<Awaited<bool>::element_type>();
+    node(other).log->check_current(asked, only_group, stream, into(result));
+    return await(result).value();
+  };
+  wait(Milliseconds(10'000));
+  EXPECT_TRUE(is_current(leader));
+  EXPECT_TRUE(is_current(follower));
+  EXPECT_FALSE(is_current(outsider));
+  network.without_appends = {follower};
+  fill(1);
+  wait(Milliseconds(1000));
+  EXPECT_FALSE(is_current(follower));
+  network.without_appends = {};
+  wait(Milliseconds(1000));
+  EXPECT_TRUE(is_current(follower));
+}
+
 TEST_F(LogReads, ALeaderThatIsCutOffGivesNoBounds) {
   fill(1);
   network.cut_off = {leader};
