@@ -45,6 +45,7 @@ struct Settings : PluginSettings {
   bool named_after_host = false;
   std::string data_dir = "/var/lib/warren";
   std::uint64_t reactors = 0;            // 0: one per usable core, at most 8
+  std::uint64_t reader_threads = 0;      // 0: four per reactor, from 16 to 32
   std::string pid_file;                  // empty: none
   std::string rabbitmq_folder;           // where RabbitMQ's files are read too; empty: nowhere
   bool from_rabbitmq = false;            // one of RabbitMQ's files was read
@@ -148,6 +149,8 @@ struct Settings : PluginSettings {
   std::uint64_t publish_part = 1048576;       // a longer body goes ahead in parts of this size
   std::uint64_t connection_window = 4194304;  // unsent octets to one socket
   std::uint64_t entry_cache = 67108864;       // recent entries of all groups
+  // If not, they grow with the index of stored messages. Filled in by load.
+  bool memory_limit_given = false, entry_cache_given = false;
   std::uint64_t snapshot_after = 67108864;    // octets of log
   Milliseconds snapshot_interval{30000};
   bool compression = true;

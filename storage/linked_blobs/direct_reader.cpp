@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdlib>
 #include <memory>
 
 #include "storage/wal_format.h"
@@ -10,7 +11,10 @@ namespace warren::storage {
 
 namespace {
 
-bool read_through(const IoMemory& memory, const rocksdb::FSRandomAccessFile& file,
+// The limit for the temporary buffer of each further thread.
+constexpr std::size_t max_spare_buffer_bytes = 512u << 10;
+
+bool read_through(std::span<char> memory, const rocksdb::FSRandomAccessFile& file,
                   std::uint64_t offset, std::span<char> out) {
   constexpr std::uint64_t page = IoMemory::page_bytes;
   while (!out.empty()) {
@@ -34,17 +38,22 @@ bool read_through(const IoMemory& memory, const rocksdb::FSRandomAccessFile& fil
 }  // namespace
 
 bool DirectReader::try_read(const std::string& path, std::uint64_t offset, std::span<char> out) {
+  rocksdb::FileOptions options;
+  options.use_direct_reads = true;
+  std::unique_ptr<rocksdb::FSRandomAccessFile> file;
+  if (!disk_.NewRandomAccessFile(path, options, &file, nullptr).ok()) return false;
   for (Buffer& buffer : buffers_) {
     const std::unique_lock lock(buffer.mutex, std::try_to_lock);
     if (!lock) continue;
-    rocksdb::FileOptions options;
-    options.use_direct_reads = true;
-    std::unique_ptr<rocksdb::FSRandomAccessFile> file;
-    if (!disk_.NewRandomAccessFile(path, options, &file, nullptr).ok()) return false;
     if (buffer.memory.size() == 0) buffer.memory = IoMemory(IoMemory::huge_page_bytes);
-    return read_through(buffer.memory, *file, offset, out);
+    return read_through({buffer.memory.data(), buffer.memory.size()}, *file, offset, out);
   }
-  return false;
+  // The value may begin and end within a page, and the log's headers lie within it.
+  constexpr std::size_t page = IoMemory::page_bytes;
+  const std::size_t bytes = std::min((out.size() / page + 3) * page, max_spare_buffer_bytes);
+  const std::unique_ptr<char, decltype(&std::free)> spare(
+      static_cast<char*>(std::aligned_alloc(page, bytes)), &std::free);
+  return spare && read_through({spare.get(), bytes}, *file, offset, out);
 }
 
 }  // namespace warren::storage

@@ -1,5 +1,6 @@
-// DirectReader: reads large values from write-ahead logs with direct I/O, through a few reused
-// buffers. It caches nothing. Owned by LinkingFileSystem; any thread. Decision 0031.
+// DirectReader: reads large values from write-ahead logs with direct I/O, through two reused
+// buffers, or a temporary one. It caches nothing. Owned by LinkingFileSystem; any thread. Decision
+// 0031.
 #pragma once
 
 #include <rocksdb/file_system.h>
@@ -18,8 +19,8 @@ class DirectReader {
  public:
   explicit DirectReader(rocksdb::FileSystem& disk) : disk_(disk) {}
 
-  // Fills `out` with the bytes of a batch that start at `offset`. Returns false if all buffers are
-  // in use, the file system has no direct I/O, or the read fails. The caller then reads through
+  // Fills `out` with the bytes of a batch that start at `offset`. Returns false if the file system
+  // has no direct I/O, or the read fails. The caller then reads through
   // the page cache, which reports any error.
   bool try_read(const std::string& path, std::uint64_t offset, std::span<char> out);
 
@@ -30,7 +31,7 @@ class DirectReader {
   };
 
   rocksdb::FileSystem& disk_;
-  std::array<Buffer, 2> buffers_;  // as many as a ReadPool has threads
+  std::array<Buffer, 2> buffers_;  // as many as a ReadPool keeps threads
 };
 
 }  // namespace warren::storage

@@ -15,6 +15,11 @@ constexpr std::uint32_t recent_read_s = 30;
 // Keys and Raft's state lie between adjacent values.
 constexpr std::uint64_t max_run_gap_bytes = 1024;
 constexpr std::uint64_t max_prefetch_bytes = 256u << 10;
+constexpr std::size_t max_read_runs = 32;
+
+bool is_followed_by(FileRange first, FileRange second) {
+  return second.begin >= first.end && second.begin <= first.end + max_run_gap_bytes;
+}
 
 }  // namespace
 
@@ -27,19 +32,32 @@ bool ReadHistory::should_read_directly(FileRange value, std::chrono::steady_cloc
   return std::exchange(recent_until_s_[slot], now_s + recent_read_s) <= now_s;
 }
 
+// A value that has overtaken others begins a run of its own, which is joined when the gap closes.
 FileRange ReadHistory::range_to_prefetch(FileRange value) {
   const std::lock_guard lock(mutex_);
-  for (Run& run : runs_) {
-    if (value.begin < run.read.end || value.begin > run.read.end + max_run_gap_bytes) continue;
-    const std::uint64_t ahead = std::min(run.read.size() / 3, max_prefetch_bytes);
-    run.read.end = value.end;
-    if (run.prefetched_end >= value.end + ahead / 2) return {};
-    const std::uint64_t begin = std::max(run.prefetched_end, value.begin);
-    run.prefetched_end = value.end + ahead;
-    return {begin, run.prefetched_end};
+  Run run{value, value.begin};
+  const auto before =
+      std::ranges::find_if(runs_, [&](const Run& one) { return is_followed_by(one.read, value); });
+  if (before != runs_.end()) {
+    run = {{before->read.begin, value.end}, before->prefetched_end};
+    runs_.erase(before);
   }
-  runs_[started_runs_++ % runs_.size()] = {value, value.end};
-  return value;
+  const auto after =
+      std::ranges::find_if(runs_, [&](const Run& one) { return is_followed_by(value, one.read); });
+  const std::uint64_t begin = std::max(run.prefetched_end, value.begin);
+  if (after != runs_.end()) {
+    run = {{run.read.begin, after->read.end}, std::max(run.prefetched_end, after->prefetched_end)};
+    runs_.erase(after);
+  }
+  const std::uint64_t ahead = std::min((run.read.size() - value.size()) / 3, max_prefetch_bytes);
+  FileRange range = begin < value.end ? FileRange{begin, value.end} : FileRange{};
+  if (run.prefetched_end < run.read.end + ahead / 2) {
+    run.prefetched_end = run.read.end + ahead;
+    range = {begin, run.prefetched_end};
+  }
+  if (runs_.size() == max_read_runs) runs_.erase(runs_.begin());
+  runs_.push_back(run);
+  return range;
 }
 
 }  // namespace warren::storage

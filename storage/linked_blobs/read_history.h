@@ -2,7 +2,6 @@
 // by a LinkedBlobReader; any thread. Decision 0031.
 #pragma once
 
-#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -24,6 +23,7 @@ class ReadHistory {
   bool should_read_directly(FileRange value, std::chrono::steady_clock::time_point now);
   // Records a read through the page cache, and returns what to request from the disk, which may be
   // nothing. It exceeds the value by at most a third of the adjacent values that were read before.
+  // Parallel threads may record adjacent values in any order.
   FileRange range_to_prefetch(FileRange value);
 
  private:
@@ -34,8 +34,7 @@ class ReadHistory {
 
   std::mutex mutex_;
   std::vector<std::uint32_t> recent_until_s_;  // indexed by where a large value starts
-  std::array<Run, 8> runs_;                    // of concurrent readers
-  std::size_t started_runs_ = 0;
+  std::vector<Run> runs_;  // of concurrent readers; the one that was extended last is at the end
 };
 
 }  // namespace warren::storage

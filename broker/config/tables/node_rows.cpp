@@ -59,6 +59,10 @@ Rows node_rows() {
        "one thread with two cores. A CPU limit of the container or service counts as that many "
        "cores, rounded up",
        0, 64},
+      {"warren.reader_threads", Unit::none, &S::reader_threads,
+       "The most threads that read old messages from the disk at once. A node keeps two, and "
+       "starts the others when reads wait for the disk. 0 means four per reactor, from 16 to 32",
+       0, 256},
       {"warren.ignore_rabbitmq_data", Unit::flag, &S::ignore_rabbitmq_data,
        "Whether a new node in the container image starts empty on a volume that contains "
        "RabbitMQ's data. Otherwise it refuses to start"},

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 
@@ -32,6 +33,21 @@ TEST(ReadHistory, SequentialReadersMakeFewRequestsAndWasteAtMostAThird) {
       ASSERT_LE(requested, read * 4 / 3);
     }
   EXPECT_LT(requests, 150u);
+}
+
+TEST(ReadHistory, ValuesThatOvertakeEachOtherStillFormOneRun) {
+  constexpr std::uint64_t size = 10'000;
+  ReadHistory history;
+  std::uint64_t prefetched_end = 0, requests = 0;
+  for (std::uint64_t at = 0; at < 500; at += 4)
+    for (const std::uint64_t number : {at + 1, at + 3, at, at + 2}) {
+      const FileRange range = history.range_to_prefetch({number * size, (number + 1) * size});
+      // What the page cache already has costs the disk nothing.
+      requests += range.end > prefetched_end ? 1 : 0;
+      prefetched_end = std::max(prefetched_end, range.end);
+    }
+  EXPECT_LT(requests, 75u);
+  EXPECT_LE(prefetched_end, 500 * size + (256u << 10));
 }
 
 }  // namespace
