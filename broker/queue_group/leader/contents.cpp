@@ -32,12 +32,16 @@ void Contents::read() {
 void Contents::on_applied(const QueueApplied& applied) {
   for (const auto& [index, contents] : applied.contents) {
     recent_.add(index, contents->bytes);
+    applied_bytes_ += contents->bytes;
     remember(index, contents, CameFrom::log);
   }
 }
 
 bool Contents::on_read(EntryIndex entry, std::shared_ptr<const EntryContents> contents) {
-  if (contents) remember(entry, contents, CameFrom::disk);
+  if (contents) {
+    remember(entry, contents, CameFrom::disk);
+    window_.on_read(contents->bytes);
+  }
   const auto wanted = wanted_.extract(entry);
   if (!wanted) return false;
   if (wanted.mapped()->is_unreadable) --unreadable_;

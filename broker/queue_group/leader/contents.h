@@ -4,10 +4,12 @@
 
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "broker/queue_group/leader/entry_cache.h"
 #include "broker/queue_group/leader/leader_config.h"
+#include "broker/queue_group/read_window.h"
 
 namespace warren::queue_group {
 
@@ -38,12 +40,16 @@ class Contents {
   void read();
   // Unreadable entries do not count, or a backup that met enough of them would stop deliveries.
   std::size_t reading() const { return wanted_.size() - unreadable_; }
+  const ReadWindow& window() const { return window_; }
   bool needs_reading(EntryIndex entry) const {
     return !wanted_.contains(entry) && !cache_.find(entry);
   }
   // True if the entry is near the end of the log, whether or not it is cached.
   bool is_recent(EntryIndex entry) const { return recent_.contains(entry); }
   const EntryCache& cache() const { return cache_; }
+
+  // The size of the entries that were applied since the last call.
+  std::size_t take_applied_bytes() { return std::exchange(applied_bytes_, 0); }
 
   void on_applied(const QueueApplied& applied);
   // Returns false if nothing was waiting for the entry.
@@ -57,6 +63,8 @@ class Contents {
   raft_group::Ports& ports_;
   EntryCache cache_;
   RecentEntries recent_;
+  ReadWindow window_;
+  std::size_t applied_bytes_ = 0;
   std::map<EntryIndex, std::shared_ptr<Wanted>> wanted_;
   std::size_t unreadable_ = 0;  // of wanted_
   std::vector<EntryIndex> to_read_;

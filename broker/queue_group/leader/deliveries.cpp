@@ -13,6 +13,8 @@ namespace {
 
 // The minimum cost of a message: handling one takes as long as copying this many bytes.
 constexpr std::size_t min_message_cost_bytes = 128;
+// A group grows in bursts of a few entries, which the following turns use up.
+constexpr std::size_t max_exempt_delivery_bytes = 4u << 20;
 
 queue::Content joined(std::string_view part, const queue::Content& end) {
   using Kept = std::pair<std::string, std::shared_ptr<const void>>;
@@ -171,8 +173,20 @@ bool Deliveries::has_unsent(QueueId queue) const {
                              [&](const auto& to) { return to.second.outbox.any_of(is_of_queue); });
 }
 
-// Round-robin: the next turn starts with the session after the one that exhausted the budget.
 bool Deliveries::flush(CameFrom from, std::size_t& left) {
+  if (from != CameFrom::disk) return flush_sessions(from, left);
+  const std::size_t grown = contents_.take_applied_bytes();
+  if (is_held_back_) exempt_bytes_ = std::min(exempt_bytes_ + grown, max_exempt_delivery_bytes);
+  std::size_t unused = left + exempt_bytes_;
+  const bool more = flush_sessions(from, unused);
+  left = std::min(left, unused);
+  exempt_bytes_ = unused - left;
+  is_held_back_ = unused == 0;
+  return more;
+}
+
+// Round-robin: the next turn starts with the session after the one that exhausted the budget.
+bool Deliveries::flush_sessions(CameFrom from, std::size_t& left) {
   more_ = false;
   SessionId& flushed = flushed_[from];
   auto at = recipients_.upper_bound(flushed);

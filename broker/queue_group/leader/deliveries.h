@@ -40,7 +40,8 @@ class Deliveries {
   void forget(SessionId session, ConsumerNumber consumer);
 
   // Sends at most `left` bytes plus one message, and deducts them from `left`. Returns true if more
-  // work is ready.
+  // work is ready. While that limit holds old messages back, as many bytes as the group grows are
+  // sent in addition, so that a backlog shrinks however fast its publishers are.
   bool flush(CameFrom from, std::size_t& left);
   bool empty() const;
   bool may_have_unsent(QueueId queue) const;
@@ -70,6 +71,7 @@ class Deliveries {
 
   Recipient* recipient(SessionId session);
   void read_ahead(const queue::Handout& handout);
+  bool flush_sessions(CameFrom from, std::size_t& left);
   std::size_t flush(SessionId session, Recipient& to, CameFrom from, std::size_t limit);
   bool fill(Pending& pending) const;
   bool note_lost(const queue::Delivery& delivery, bool filled);
@@ -86,6 +88,8 @@ class Deliveries {
   std::map<CameFrom, SessionId> flushed_;  // the session served last, for round-robin
   EntryIndex read_ahead_of_;               // the entry that last triggered a read-ahead
   queue::Needs lost_;
+  std::size_t exempt_bytes_ = 0;  // of old messages, which are not deducted
+  bool is_held_back_ = false;     // the last flush of old messages used up its limit
   bool more_ = false;
 };
 

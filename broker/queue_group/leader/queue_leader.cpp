@@ -265,7 +265,8 @@ bool QueueLeader::turn(BootTime now) {
 // Returns true if more messages can be dispatched.
 bool QueueLeader::hand_out(BootTime now) {
   const LeaderConfig& config = group_.config;
-  const auto may = [&] { return dispatcher_.has_work() && contents_.reading() < config.reads; };
+  const std::size_t reads = contents_.window().size(config.reads);
+  const auto may = [&] { return dispatcher_.has_work() && contents_.reading() < reads; };
   for (std::size_t made = 0; made < config.poll_limit && may(); made += config.poll_step)
     poll(now);
   return may();

@@ -77,7 +77,10 @@ void EntryLoader::on_read(EntryIndex entry, std::shared_ptr<const EntryContents>
                           bool is_damaged) {
   const auto at = reading_.find(entry);
   if (at == reading_.end()) return;
-  if (contents) remember(entry, contents, CameFrom::disk);
+  if (contents) {
+    remember(entry, contents, CameFrom::disk);
+    window_.on_read(contents->bytes);
+  }
   complete(*at->second, std::move(contents));
   if (is_damaged) return;
   reading_.erase(at);

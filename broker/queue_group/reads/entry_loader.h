@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "broker/queue_group/queue_replica.h"
+#include "broker/queue_group/read_window.h"
 
 namespace warren::queue_group {
 
@@ -63,6 +64,7 @@ class EntryLoader {
   // Reads a page of a stream's index.
   std::shared_ptr<const EntryLoad> want_index_page(PartReader reader, std::string key);
 
+  const ReadWindow& window() const { return window_; }
   bool needs_reading(EntryIndex entry) const;
   // True if the entry has been in a cache since it was applied.
   bool is_recent(EntryIndex entry) const;
@@ -81,6 +83,7 @@ class EntryLoader {
   const QueueReplica& replica_;
   const LoadSetting& setting_;
   EntryCache cache_;
+  ReadWindow window_;
   std::map<EntryIndex, std::weak_ptr<EntryLoad>> in_use_;
   // A damaged entry stays here, because the store answers again when it has been repaired.
   std::map<EntryIndex, std::shared_ptr<EntryLoad>> reading_;

@@ -12,11 +12,13 @@ namespace warren::queue_group {
 
 namespace {
 
-// The limit for one page, for all pages of a lane, and for reading ahead. A read can load a MiB
-// however small the row is.
+// The limit for one page, for all pages of a lane, and for reading ahead, where a ReadWindow may
+// raise it. A read can load a MiB however small the row is.
 constexpr std::size_t max_disk_reads = 16;
 // After this time without an answer of the disk or the quorum, another replica is asked.
 constexpr Milliseconds replica_patience{1500};
+// How long a follower may take to reach LogRead::known_end.
+constexpr Milliseconds known_end_patience{500};
 // A stream counts as followed, and entries that were read ahead are kept, for this long.
 constexpr Milliseconds reader_linger{3000};
 constexpr Milliseconds read_sweep_interval{100};
@@ -68,7 +70,9 @@ bool ReplicaReads::is_idle(BootTime now) const {
 
 void ReplicaReads::ask(ReplicaQuery query, ReplicaAsker asker, BootTime now) {
   asked_at_ = now;
-  if (query.waits()) {
+  const bool may_await_end = query.read.known_end > query.read.from && !replica_.leads();
+  if (may_await_end) query.wait = known_end_patience;
+  if (query.waits() || may_await_end) {
     if (followed_.empty()) groups_.find(id_)->set_has_readers(true);
     followed_[query.read.stream].until = now + reader_linger;
   }
@@ -196,7 +200,11 @@ void ReplicaReads::skip_unwanted_rows(Job& job) const {
 
 // Only the leader can tell a read that does not wait that there is nothing.
 void ReplicaReads::at_end(JobAt job, BootTime now) {
-  if (!job->query.waits())
+  const LogRead& read = job->query.read;
+  const queue::QueueRecord* record = stream_of(*job);
+  const Ordinal end = record == nullptr ? Ordinal() : VisibleRows(*record, read.isolation).end();
+  const bool awaits_end = end < read.known_end && now < job->deadline && !replica_.leads();
+  if (!job->query.waits() && !awaits_end)
     return is_confirmed(*job) ? answer(ready_, job, page_answer(*job, {})) : ask_quorum(job, now);
   if (!groups_.find(id_)->is_current(now)) return answer(ready_, job, {});
   if (now >= job->deadline) return answer(ready_, job, page_answer(*job, {}));
@@ -289,11 +297,11 @@ bool ReplicaReads::serve_old(BootTime now, std::size_t& left) {
 }
 
 std::vector<LogItem> ReplicaReads::plan_from_disk(const queue::QueueRecord& record,
-                                                  const LogRead& request,
+                                                  const LogRead& request, std::size_t most_reads,
                                                   std::size_t& reads) const {
   return plan_page(machine(), record, request, [&](EntryIndex entry) {
     if (!loader_.needs_reading(entry)) return true;
-    if (reads == max_disk_reads) return false;
+    if (reads == most_reads) return false;
     ++reads;
     return true;
   });
@@ -314,7 +322,14 @@ void ReplicaReads::admit(JobAt job, BootTime now) {
     job->page_key = *index.missing_page(*offset);
     job->load = loader_.want_index_page(index.part_reader(), job->page_key);
   } else if (record != nullptr && query.question == LogQuestion::read) {
-    job->page = PendingPage(plan_from_disk(*record, query.read, job->demanded), loader_);
+    auto items = plan_from_disk(*record, query.read, max_disk_reads, job->demanded);
+    const Ordinal next = items.empty() ? query.read.from : items.back().row.end();
+    job->page = PendingPage(std::move(items), loader_);
+    if (!job->page.empty())
+      job->paid_bytes =
+          credits_.exempt_bytes({query.read.stream, job->page.first_row().offset, next,
+                                 record->messages.top().next, job->page.bytes()},
+                                now + reader_linger);
     job->planned_stable = queue::stable_offset(*record);
     ahead_.erase({query.read.stream, query.read.from});
   }
@@ -378,15 +393,18 @@ void ReplicaReads::read_ahead(LogRead request, const LogPage& page, BootTime now
   const LoadRoom& room = *setting_.room;
   if (room.bytes >= 2 * room.limit) return;
   // Without room to load more, a partly read entry is still kept.
-  const bool may_load = room.bytes < room.limit && room.reading < max_disk_reads;
+  const std::size_t window = loader_.window().size(max_disk_reads);
+  const bool may_load = room.bytes < room.limit && room.reading < window;
   const auto twice = [](std::uint64_t amount) {
     return static_cast<std::uint32_t>(std::min<std::uint64_t>(2 * amount, UINT32_MAX));
   };
   request.from = page.next;
   request.max_bytes = twice(request.max_bytes);
-  request.max_records = std::max<std::uint32_t>(twice(request.max_records), max_disk_reads);
-  std::size_t reads = may_load ? 0 : max_disk_reads;
-  PendingPage next(plan_from_disk(*machine().find(request.stream), request, reads), loader_);
+  request.max_records =
+      std::max<std::uint32_t>(twice(request.max_records), static_cast<std::uint32_t>(window));
+  const std::size_t most = may_load ? std::max(window - room.reading, max_disk_reads) : 0;
+  std::size_t reads = 0;
+  PendingPage next(plan_from_disk(*machine().find(request.stream), request, most, reads), loader_);
   if (!next.empty()) ahead_[{request.stream, page.next}] = {std::move(next), now + reader_linger};
 }
 
@@ -416,6 +434,7 @@ void ReplicaReads::sweep(BootTime now) {
       if (is_overdue(*job)) answer(*jobs, job, {});
     });
   std::erase_if(ahead_, [now](const auto& ahead) { return now > ahead.second.until; });
+  credits_.forget_idle(now);
   loader_.forget_unused();
 }
 

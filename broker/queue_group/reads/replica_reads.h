@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/queue_group/reads/pace_credits.h"
 #include "broker/queue_group/reads/pending_page.h"
 #include "broker/queue_group/reads/replica_query.h"
 #include "broker/queue_group/reads/stream_watches.h"
@@ -49,7 +50,7 @@ class ReplicaReads final : private ReplicaWatcher {
     Ordinal planned_stable{};                       // when the rows of `page` were chosen
     std::shared_ptr<const EntryLoad> load{};        // of a part, or of a page of the index
     std::size_t demanded = 0;                       // its share of LoadRoom::demanded
-    std::size_t paid_bytes = 0;                     // deducted in earlier turns
+    std::size_t paid_bytes = 0;                     // exempt, or deducted in earlier turns
     std::string page_key{};                         // of the page of the index that is being loaded
     std::unique_ptr<StreamWatches::Watch> watch{};  // of a survey that waits, or has waited
   };
@@ -85,7 +86,7 @@ class ReplicaReads final : private ReplicaWatcher {
   void skip_unwanted_rows(Job& job) const;
   std::optional<Ordinal> missing_index_page(const Job& job) const;
   std::vector<LogItem> plan_from_disk(const queue::QueueRecord& record, const LogRead& request,
-                                      std::size_t& reads) const;
+                                      std::size_t most_reads, std::size_t& reads) const;
   ReplicaAnswer page_answer(const Job& job, std::vector<LogItem> items) const;
   void read_ahead(LogRead request, const LogPage& page, BootTime now);
   void release(Job& job) const;
@@ -96,6 +97,7 @@ class ReplicaReads final : private ReplicaWatcher {
   QueueReplica& replica_;
   const LoadSetting& setting_;
   EntryLoader loader_;
+  PaceCredits credits_;
   StreamWatches watches_;
   Jobs watching_;                         // surveys that wait for a change
   Jobs ready_;                            // new, or woken
