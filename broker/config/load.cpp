@@ -204,7 +204,12 @@ Reading read_settings(const Sources& sources) {
   fill_in_listeners(settings, sources.has_ipv6);
   fill_in_log(settings);
   fill_in_workarounds(settings, entries);
-  settings.locator_given = std::ranges::count(entries, "queue_leader_locator", &Entry::key) != 0;
+  const auto is_given = [&entries](const char* key) {
+    return std::ranges::count(entries, key, &Entry::key) != 0;
+  };
+  settings.locator_given = is_given("queue_leader_locator");
+  settings.memory_limit_given = is_given("vm_memory_high_watermark.absolute");
+  settings.entry_cache_given = is_given("warren.entry_cache_bytes");
   restrict_bitnami_login(settings, entries, report);
   if (report.problems.empty()) check_together(settings, report);
   if (settings.image.in_image && !sources.is_for_tool)

@@ -43,10 +43,14 @@ void Health::set_resource_alarms(bool memory, bool disk) {
   resources_.disk_alarm = disk;
 }
 
-void Health::set_resource_limits(std::uint64_t memory_bytes, std::uint64_t disk_free_bytes) {
+void Health::set_memory_limit(std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
-  resources_.memory_limit = memory_bytes;
-  resources_.disk_free_limit = disk_free_bytes;
+  resources_.memory_limit = bytes;
+}
+
+void Health::set_disk_free_limit(std::uint64_t bytes) {
+  const std::lock_guard lock(mutex_);
+  resources_.disk_free_limit = bytes;
 }
 
 void Health::set_cluster_alarms(std::vector<std::string> texts) {
@@ -74,9 +78,16 @@ void Health::set_tenant_notices(std::vector<inspect::NodeNotice> notices) {
   tenant_notices_ = std::move(notices);
 }
 
-std::vector<inspect::NodeNotice> Health::tenant_notices() const {
+void Health::set_index_notices(std::vector<inspect::NodeNotice> notices) {
   const std::scoped_lock lock(mutex_);
-  return tenant_notices_;
+  index_notices_ = std::move(notices);
+}
+
+std::vector<inspect::NodeNotice> Health::memory_notices() const {
+  const std::scoped_lock lock(mutex_);
+  std::vector<inspect::NodeNotice> notices = tenant_notices_;
+  notices.insert(notices.end(), index_notices_.begin(), index_notices_.end());
+  return notices;
 }
 
 void Health::set_other_cluster(OtherCluster found) {

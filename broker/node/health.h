@@ -15,6 +15,7 @@
 #include "broker/inspect/node/health_view.h"
 #include "broker/inspect/survey.h"
 #include "broker/metrics/cleaner_meter.h"
+#include "broker/node/alarms/index_memory.h"
 #include "broker/tls/certificate_watch.h"
 
 namespace warren {
@@ -44,7 +45,8 @@ class Health final : public inspect::HealthView {
   // Whether any node has an alarm, or this one is close to its disk alarm.
   void set_low_on_resources(bool is_low) { is_low_on_resources_ = is_low; }
   bool is_low_on_resources() const { return is_low_on_resources_; }
-  void set_resource_limits(std::uint64_t memory_bytes, std::uint64_t disk_free_bytes);
+  void set_memory_limit(std::uint64_t bytes);
+  void set_disk_free_limit(std::uint64_t bytes);
   // The texts of the resource alarms of all nodes.
   void set_cluster_alarms(std::vector<std::string> texts);
   // It blocks no client and fails no health check, because the node can still serve.
@@ -54,10 +56,13 @@ class Health final : public inspect::HealthView {
   std::vector<std::string> members_without_pod() const;
   // What TenantWatch has restricted.
   void set_tenant_notices(std::vector<inspect::NodeNotice> notices);
-  std::vector<inspect::NodeNotice> tenant_notices() const;
+  // What WatermarkWatch has found.
+  void set_index_notices(std::vector<inspect::NodeNotice> notices);
+  std::vector<inspect::NodeNotice> memory_notices() const;  // of both
   void set_other_cluster(OtherCluster found);
   OtherCluster other_cluster() const;
   const std::shared_ptr<metrics::CleanerMeter>& cleaner() const { return cleaner_; }
+  const std::shared_ptr<IndexMemory>& index_memory() const { return index_memory_; }
 
   std::shared_ptr<const inspect::FrontEnd> front_end() const override;
   std::string not_serving_reason() const override;
@@ -78,6 +83,7 @@ class Health final : public inspect::HealthView {
   std::atomic<cluster::Leaving> leaving_{cluster::Leaving::no};
   std::atomic<bool> is_low_on_disk_{false}, is_low_on_resources_ = false;
   const std::shared_ptr<metrics::CleanerMeter> cleaner_ = std::make_shared<metrics::CleanerMeter>();
+  const std::shared_ptr<IndexMemory> index_memory_ = std::make_shared<IndexMemory>();
   mutable std::mutex mutex_;
   std::shared_ptr<const inspect::FrontEnd> front_end_;
   std::string missing_ = "its replicas have not been checked yet";
@@ -86,7 +92,7 @@ class Health final : public inspect::HealthView {
   std::vector<std::string> cluster_alarms_, members_without_pod_;
   std::string secret_alarm_;
   OtherCluster other_cluster_;
-  std::vector<inspect::NodeNotice> tenant_notices_;
+  std::vector<inspect::NodeNotice> tenant_notices_, index_notices_;
 };
 
 }  // namespace warren

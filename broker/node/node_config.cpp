@@ -12,6 +12,7 @@
 #include "broker/auth_backends/certificate_login.h"
 #include "broker/runtime/ipv6_loopback.h"
 #include "broker/runtime/limits/cpu_limit.h"
+#include "broker/runtime/limits/growing_watermark.h"
 #include "broker/runtime/resources.h"
 #include "broker/runtime/spare_port.h"
 #include "broker/runtime/system_clock.h"
@@ -140,15 +141,15 @@ cluster::LaneConfig lane_config(const config::Settings& settings) {
 }
 
 config::Settings with_memory_limit(config::Settings settings) {
-  const auto memory = static_cast<double>(settings.total_memory != 0 ? settings.total_memory
-                                                                     : runtime::memory_octets());
+  const std::uint64_t bytes =
+      settings.total_memory != 0 ? settings.total_memory : runtime::memory_octets();
+  const auto memory = static_cast<double>(bytes);
   if (settings.disk_free_share > 0)
     settings.disk_free_limit = static_cast<std::uint64_t>(settings.disk_free_share * memory);
   if (settings.memory_share > 0)
     settings.memory_limit = static_cast<std::uint64_t>(settings.memory_share * memory);
   else if (memory > 0)
-    settings.memory_limit =
-        std::min(settings.memory_limit, static_cast<std::uint64_t>(0.6 * memory));
+    settings.memory_limit = std::min(settings.memory_limit, runtime::watermark_cap(bytes));
   return settings;
 }
 

@@ -263,16 +263,18 @@ std::optional<std::string> trim_entry(std::string_view data, const WantedSlot& w
 }
 
 std::unique_ptr<storage::RecordTrimmer> EntryTrimmer::make(raft::GroupId group,
-                                                           storage::SnapshotReader& snapshot) {
+                                                           storage::SnapshotReader& snapshot,
+                                                           const IndexGauge& gauge) {
   if (group.value == catalog_group_id.value) return nullptr;
-  auto made = from_parts([&snapshot] { return snapshot.next_parts(load_bytes); });
+  auto made = from_parts([&snapshot] { return snapshot.next_parts(load_bytes); }, gauge);
   if (!snapshot.error().empty()) return nullptr;
   return made;
 }
 
 std::unique_ptr<storage::RecordTrimmer> EntryTrimmer::from_parts(
-    const std::function<std::vector<storage::SnapshotPart>()>& next_parts) {
-  std::unique_ptr<EntryTrimmer> made(new EntryTrimmer);
+    const std::function<std::vector<storage::SnapshotPart>()>& next_parts,
+    const IndexGauge& gauge) {
+  std::unique_ptr<EntryTrimmer> made(new EntryTrimmer(gauge));
   // With a reader, the state keeps only the summaries of pages. Nothing here asks for their rows.
   made->state_.read_parts_with([](const std::string&) { return std::nullopt; });
   for (auto parts = next_parts(); !parts.empty(); parts = next_parts())
@@ -299,6 +301,7 @@ void EntryTrimmer::count_paged(std::string_view page) {
   if (!view) return;
   view->for_each_reference(
       [this](EntryIndex entry, std::uint64_t rows) { paged_.add(entry, rows); });
+  paged_meter_.set(paged_.memory_octets());
   auto add = [&](const stream_log::Row& row) {
     cleaned_.add(view->summary.stream, row.id);
     return true;
@@ -325,8 +328,10 @@ std::vector<raft::Index> EntryTrimmer::sample(std::size_t count, raft::Index end
   std::vector<raft::Index> found;
   const std::uint64_t step = size() / std::max<std::size_t>(count, 1) + 1;
   std::uint64_t at = 0;
-  state_.machine().live_entries().for_each(EntryIndex(end.previous().value), [&](EntryIndex entry) {
+  state_.machine().live_entries().for_each(EntryIndex(), [&](EntryIndex entry) {
+    if (entry.value >= end.value) return false;
     if (at++ % step == 0) found.emplace_back(entry.value);
+    return true;
   });
   return found;
 }

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "broker/queue_group/cleaner/slot_filter.h"
+#include "broker/queue_group/index_meter.h"
 #include "broker/queue_group/queue_state.h"
 #include "storage/disk/record_trimmer.h"
 #include "storage/snapshot_store.h"
@@ -37,10 +38,12 @@ class EntryTrimmer final : public storage::RecordTrimmer {
   // Returns null for the catalog group, or if the snapshot is damaged. The snapshot's next reader
   // reports the damage.
   static std::unique_ptr<storage::RecordTrimmer> make(raft::GroupId group,
-                                                      storage::SnapshotReader& snapshot);
+                                                      storage::SnapshotReader& snapshot,
+                                                      const IndexGauge& gauge);
   // `next_parts` returns the snapshot's parts in the order of their keys, and then none.
   static std::unique_ptr<storage::RecordTrimmer> from_parts(
-      const std::function<std::vector<storage::SnapshotPart>()>& next_parts);
+      const std::function<std::vector<storage::SnapshotPart>()>& next_parts,
+      const IndexGauge& gauge = {});
 
   std::size_t size() const override;
   std::vector<raft::Index> sample(std::size_t count, raft::Index end) const override;
@@ -49,7 +52,8 @@ class EntryTrimmer final : public storage::RecordTrimmer {
   std::optional<std::string> trim(raft::Index index, std::string_view data) const override;
 
  private:
-  EntryTrimmer() = default;
+  explicit EntryTrimmer(const IndexGauge& gauge)
+      : state_(QueueParts::default_span, {}, gauge), paged_meter_(gauge) {}
   // Returns nullopt if the entry has references of a kind that this class does not look for.
   std::optional<std::string> without_settled(EntryIndex entry, std::string_view data,
                                              std::uint64_t& slots) const;
@@ -60,7 +64,8 @@ class EntryTrimmer final : public storage::RecordTrimmer {
 
   QueueState state_;          // without the rows of pages
   queue::LiveEntries paged_;  // the references that those rows hold
-  SlotFilter cleaned_;        // the rows of the pages that the cleaner has written
+  IndexMeter paged_meter_;
+  SlotFilter cleaned_;  // the rows of the pages that the cleaner has written
   std::set<std::pair<QueueId, Ordinal>> cleaned_pages_;  // by their first offsets
   std::vector<MessageId> dead_letters_;  // sorted; one per queue that dead-lettered the message
   // The runs of all queues' BodyPlaces, by their first place.

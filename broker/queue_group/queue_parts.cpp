@@ -170,8 +170,10 @@ Ordinal QueueParts::end_of(const Stored& stored) const {
 }
 
 bool QueueParts::restore(std::string_view key, std::string_view bytes, queue::Machine& machine) {
-  if (key.starts_with(stream_log::page_key_prefix))
+  if (key.starts_with(stream_log::page_key_prefix)) {
+    waiting_bytes_ += sizeof(stream_log::Page);
     return machine.streams().pages().restore_page(bytes);
+  }
   if (key.starts_with('m')) return allows_segments(machine) && restore_segment(bytes);
   if (key.starts_with(stream_log::SequencedProducers::key_prefix))
     return machine.sequenced_producers().restore(key, bytes);
@@ -185,7 +187,9 @@ bool QueueParts::restore_segment(std::string_view bytes) {
   const Ordinal start(in.varint());
   queue::MessageList& messages = restoring_[id][queue::level_of(start)];
   const std::uint64_t before = messages.size();
+  if (before > 0) waiting_bytes_ -= messages.memory_octets();
   if (!messages.decode(in) || !in.at_end()) return false;
+  waiting_bytes_ += messages.memory_octets();
   const std::uint64_t count = messages.size() - before;
   if (count == 0 || messages.count(start, span_) != count) return false;
   Stored& stored = stored_[id][queue::level_of(start)];
@@ -205,9 +209,15 @@ bool QueueParts::restore_record(std::string_view bytes, queue::Machine& machine)
   const QueueId id(in.varint());
   if (auto found = restoring_.extract(id)) closed = std::move(found.mapped());
   std::uint64_t restored = 0;
-  for (const auto& [number, messages] : closed)
+  for (const auto& [number, messages] : closed) {
     restored += messages.size();
-  return restored == expected && machine.restore_queue(bytes, std::move(closed));
+    waiting_bytes_ -= messages.memory_octets();
+  }
+  if (restored != expected || !machine.restore_queue(bytes, std::move(closed))) return false;
+  const queue::QueueRecord* record = machine.find(id);
+  if (const stream_log::Index* index = record != nullptr ? record->messages.log() : nullptr)
+    waiting_bytes_ -= index->pages().size() * sizeof(stream_log::Page);
+  return true;
 }
 
 }  // namespace warren::queue_group

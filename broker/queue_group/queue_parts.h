@@ -43,6 +43,8 @@ class QueueParts {
   bool restore(std::string_view key, std::string_view bytes, queue::Machine& machine);
   // True if segments were restored without their queue's record.
   bool has_orphans() const { return !restoring_.empty(); }
+  // The memory of the restored segments and pages that still wait for their queue's record.
+  std::size_t waiting_bytes() const { return waiting_bytes_; }
 
  private:
   // The stored segments of one level.
@@ -63,6 +65,7 @@ class QueueParts {
   std::map<QueueId, std::map<queue::LevelNumber, Stored>> stored_;  // only queues with segments
   Parts deletions_;                                                 // of removed queues' segments
   std::map<QueueId, queue::LevelLists> restoring_;  // segments that wait for their record
+  std::size_t waiting_bytes_ = 0;
 };
 
 }  // namespace warren::queue_group

@@ -16,6 +16,8 @@ class QueueReplicas {
  public:
   QueueReplicas(LeaderConfig config, Tell tell);
 
+  const IndexGauge& index_gauge() const { return setting_.config.index_gauge; }
+
   // Creates the group's replica, replacing any previous one.
   QueueReplica& make(GroupId group, raft_group::Ports& ports);
   void remove(GroupId group) { replicas_.erase(group); }

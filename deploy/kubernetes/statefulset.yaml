@@ -107,7 +107,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           resources:
-            # A node holds publishers above vm_memory_high_watermark.absolute (384 MiB by default).
+            # The memory watermark grows from 384 MiB with the stored messages, up to 60% of this.
             requests: {cpu: 500m, memory: 512Mi}
             limits: {memory: 1Gi}
           volumeMounts:

@@ -22,8 +22,8 @@ std::string assign_memory_share(S& s, Text, Text value) {
 Rows resource_rows() {
   return {
       {"vm_memory_high_watermark.absolute", Unit::bytes, &S::memory_limit,
-       "The resident memory above which publishers are blocked. The default leaves headroom below "
-       "512 MiB. If unset, it is at most 0.6 of the total memory",
+       "The resident memory above which publishers are blocked. It is at most 0.6 of the total "
+       "memory. If unset, it grows from its default with the index of stored messages",
        64000000, any},
       {"vm_memory_high_watermark.relative", Unit::text, Assign(assign_memory_share),
        "The memory watermark as a fraction of the machine's or container's memory, such as 0.4", 0,
@@ -58,7 +58,7 @@ Rows resource_rows() {
        "for replication and storage"},
       {"warren.entry_cache_bytes", Unit::bytes, &S::entry_cache,
        "The size of the cache for recent log entries of all Raft groups. Half is for followers, "
-       "and half for consumers",
+       "and half for consumers. If unset, it grows with the index of stored messages, up to 1 GiB",
        1048576, any},
       {"warren.snapshot_after_bytes", Unit::bytes, &S::snapshot_after,
        "A Raft group takes a snapshot at the latest when its log has grown by this much", 1048576,

@@ -55,7 +55,7 @@ void MemoryGuard::run(const std::stop_token& stop) {
 
 Milliseconds MemoryGuard::check() {
   const BootTime now = runtime::boot_now();
-  const std::uint64_t watermark = budget_->watermark();
+  const std::uint64_t watermark = budget_->watermark() + budget_->index_room();
   const std::uint64_t of_sockets = runtime::socket_memory_bytes(socket_file_);
   std::uint64_t used = runtime::anonymous_bytes() + of_sockets;
   if (budget_->is_critical() || used > pressure_.critical_bytes(watermark)) {

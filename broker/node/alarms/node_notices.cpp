@@ -72,6 +72,21 @@ std::vector<inspect::NodeNotice> rate_notices(const std::string& node,
   return notices;
 }
 
+std::vector<inspect::NodeNotice> index_notices(const std::string& node,
+                                               const runtime::GrowingWatermark& watermark,
+                                               std::uint64_t index_bytes) {
+  if (!watermark.is_index_large()) return {};
+  const bool is_fixed = watermark.is_fixed();
+  return {{node, "index_large",
+           fmt::format("the index of stored messages takes {} MiB, and the memory watermark, at "
+                       "which publishers are blocked, {} {} MiB",
+                       index_bytes >> 20, is_fixed ? "is set to" : "cannot grow beyond",
+                       watermark.highest() >> 20),
+           fmt::format("{}, consume backlogs, or shorten the retention of streams and topics",
+                       is_fixed ? "Raise vm_memory_high_watermark or return to its default"
+                                : "Give the node more memory")}};
+}
+
 std::vector<inspect::NodeNotice> restriction_notices(const std::string& node,
                                                      const service::Holdings& holdings,
                                                      const service::Restrictions& restrictions) {

@@ -2,6 +2,7 @@
 // report. Pure: any thread.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "broker/inspect/survey.h"
 #include "broker/metrics/cleaner_meter.h"
 #include "broker/metrics/publish_rates.h"
+#include "broker/runtime/limits/growing_watermark.h"
 #include "broker/service/memory/restrictions.h"
 
 namespace warren {
@@ -31,6 +33,11 @@ std::vector<inspect::NodeNotice> with_link_notices(std::vector<inspect::NodeNoti
 // One notice for each rate limit for which publishers on this node have just waited.
 std::vector<inspect::NodeNotice> rate_notices(const std::string& node,
                                               const metrics::PublishRates& rates);
+
+// A notice if the index is large for the highest watermark that the node can have.
+std::vector<inspect::NodeNotice> index_notices(const std::string& node,
+                                               const runtime::GrowingWatermark& watermark,
+                                               std::uint64_t index_bytes);
 
 // One notice for each restriction, which must have been made from these holdings.
 std::vector<inspect::NodeNotice> restriction_notices(const std::string& node,

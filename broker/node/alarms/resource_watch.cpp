@@ -24,8 +24,6 @@ constexpr Milliseconds lasting_alarm{3000};
 // For this long, the memory alarm ends only some way below the limit, so that it does not flap.
 // Without an end to that, one peak would block a node whose normal usage is close to the limit.
 constexpr Milliseconds hysteresis_time{5000};
-// A watermark of 0 is the usual way to block publishers. Consumers must go on then.
-constexpr std::uint64_t smallest_budget = 32u << 20;
 
 void tell_alarm(const service::ReactorContexts& contexts, std::string source, bool is_set) {
   const service::ReactorContext& broker = *contexts.all().front();
@@ -34,13 +32,13 @@ void tell_alarm(const service::ReactorContexts& contexts, std::string source, bo
 }
 
 // Above this size, the largest tenants are restricted. The rest is left for the others' traffic.
-std::uint64_t shortage_mark(std::uint64_t memory_limit) {
-  return memory_limit / 8 * 7;
+std::uint64_t shortage_mark(const runtime::GrowingWatermark& limit) {
+  return limit.room() + (limit.base() / 8 * 7);
 }
 
 // Free memory is kept only below this size, so that it does not make the caches shrink.
-std::uint64_t retention_limit(std::uint64_t memory_limit) {
-  return std::min<std::uint64_t>(memory_limit / 5 * 3, 200u << 20);
+std::uint64_t retention_limit(const runtime::GrowingWatermark& limit) {
+  return limit.room() + std::min<std::uint64_t>(limit.base() / 5 * 3, 200u << 20);
 }
 
 }  // namespace
@@ -67,38 +65,35 @@ std::shared_ptr<ResourceWatch> ResourceWatch::start(const Parts& parts,
 ResourceWatch::ResourceWatch(const Parts& parts, const config::Settings& settings)
     : reactor_(parts.reactor),
       directory_(settings.data_dir),
-      memory_limit_(settings.memory_limit),
+      limit_({parts.database, parts.read_pool, parts.backend, parts.health,
+              *parts.contexts->all().front()->memory()},
+             settings),
       disk_limit_(settings.disk_free_limit),
       store_disk_(parts.store_disk),
       backend_(parts.backend),
       inspector_(parts.inspector),
       health_(parts.health),
       contexts_(parts.contexts) {
-  place_marks();
+  // The disk alarm clears above its threshold, by more than the normal variation in the size of the
+  // store's logs.
+  disk_.move_to(store_disk_.swing(), 0);
   guard_ = std::make_unique<MemoryGuard>(*contexts_, parts.node_status,
                                          backend_.backend().catalog_growth());
-}
-
-// The disk alarm clears above its threshold, by more than the normal variation in the size of the
-// store's logs.
-void ResourceWatch::place_marks() {
-  contexts_->all().front()->memory()->set_watermark(
-      std::max<std::uint64_t>(memory_limit_, smallest_budget));
-  disk_.move_to(store_disk_.swing(), 0);
 }
 
 void ResourceWatch::set_limits(http::ResourceLimits limits, Done<http::ResourceLimits> done) {
   reactor_.post([this, self = shared_from_this(), limits, done = std::move(done)] {
     if (timer_ == nullptr) return done(fail(ReplyCode::internal_error, "this node is stopping"));
-    memory_limit_ = limits.memory.value_or(memory_limit_);
+    if (limits.memory) limit_.fix(*limits.memory);
+    const std::uint64_t memory_limit = limit_.watermark().bytes();
     disk_limit_ = std::max(limits.disk_free.value_or(disk_limit_), store_disk_.least_free());
     runtime::log_info(
         "an operator set the limits to {} MiB of memory and {} MiB of free disk space",
-        memory_limit_ >> 20, disk_limit_ >> 20);
-    place_marks();
-    health_.set_resource_limits(memory_limit_, disk_limit_);
+        memory_limit >> 20, disk_limit_ >> 20);
+    disk_.move_to(store_disk_.swing(), 0);
+    health_.set_disk_free_limit(disk_limit_);
     look();
-    done(http::ResourceLimits{memory_limit_, disk_limit_});
+    done(http::ResourceLimits{memory_limit, disk_limit_});
   });
 }
 
@@ -125,10 +120,12 @@ void ResourceWatch::look() {
 // Memory that is free but still resident does not count: it is released before blocking clients.
 std::uint64_t ResourceWatch::look_at_memory() {
   const bool is_recent = reactor_.now() < last_.alarm_change + hysteresis_time;
-  memory_.move_to(memory_limit_, memory_limit_ - (is_recent ? memory_limit_ / 16 : 0));
   std::uint64_t resident = runtime::resident_octets();
-  const bool should_trim = memory_.is_above(resident) || resident > shortage_mark(memory_limit_) ||
-                           (retention_.retains() && resident > retention_limit(memory_limit_));
+  limit_.follow(resident);
+  const runtime::GrowingWatermark& limit = limit_.watermark();
+  memory_.move_to(limit.bytes(), limit.bytes() - (is_recent ? limit.base() / 16 : 0));
+  const bool should_trim = memory_.is_above(resident) || resident > shortage_mark(limit) ||
+                           (retention_.retains() && resident > retention_limit(limit));
   if (should_trim && (reactor_.now() >= last_.trim + trim_every ||
                       resident >= last_.trimmed_bytes + trim_after_growth)) {
     runtime::release_free_memory();
@@ -137,7 +134,8 @@ std::uint64_t ResourceWatch::look_at_memory() {
   }
   last_.resident_bytes = resident;
   // The store gives up memory before clients are blocked. A full disk would block that change.
-  const std::uint64_t reduce_above = memory_limit_ / 6 * (backend_.has_reduced_caches() ? 3 : 4);
+  const std::uint64_t reduce_above =
+      limit.room() + (limit.base() / 6 * (backend_.has_reduced_caches() ? 3 : 4));
   if (!disk_.alarmed()) backend_.reduce_caches(resident > reduce_above);
   const bool has_changed = memory_.look(resident);
   service::MemoryBudget& budget = *contexts_->all().front()->memory();
@@ -147,24 +145,24 @@ std::uint64_t ResourceWatch::look_at_memory() {
   if (has_changed) last_.alarm_change = reactor_.now();
   const bool lasts = memory_.alarmed() && reactor_.now() >= last_.alarm_change + lasting_alarm;
   budget.set_alarm_due_to_output(lasts && !memory_.is_above(resident - output));
-  const std::uint64_t next_limit = backend_.has_reduced_caches() ? memory_limit_ : reduce_above;
+  const std::uint64_t next_limit = backend_.has_reduced_caches() ? limit.bytes() : reduce_above;
   if (!has_changed) return next_limit - std::min(next_limit, resident);
   tell_alarm(*contexts_, "memory", memory_.alarmed());
   if (memory_.alarmed())
     runtime::log_warning(
         "memory alarm: {} MiB resident, limit {} MiB; publishers are blocked. Consume messages, or "
         "raise the memory limit",
-        resident >> 20, memory_limit_ >> 20);
+        resident >> 20, limit.bytes() >> 20);
   else
     runtime::log_info("memory alarm ended: {} MiB resident", resident >> 20);
   return 0;
 }
 
 std::uint64_t ResourceWatch::look_at_shortage() {
-  const std::uint64_t mark =
-      shortage_mark(memory_limit_) - (last_.was_short ? memory_limit_ / 16 : 0);
-  last_.was_short = memory_limit_ >= smallest_budget && last_.resident_bytes > mark;
-  tenants_->set_short_here(last_.was_short);
+  const runtime::GrowingWatermark& limit = limit_.watermark();
+  const std::uint64_t mark = shortage_mark(limit) - (last_.was_short ? limit.base() / 16 : 0);
+  last_.was_short = limit.base() >= WatermarkWatch::smallest_budget && last_.resident_bytes > mark;
+  tenants_->set_short_here(last_.was_short, limit.covers_index());
   exchange_->set_own_shortage(last_.was_short);
   return last_.resident_bytes > mark ? UINT64_MAX : mark - last_.resident_bytes;
 }
@@ -174,6 +172,8 @@ std::uint64_t ResourceWatch::look_at_disk() {
   const std::uint64_t left =
       store_disk_.is_waited_for() ? 0 : runtime::free_disk_octets(directory_);
   const std::uint64_t end = disk_limit_ + store_disk_.swing();
+  // Log that is given up takes a while to become free space.
+  backend_.set_short_of_space(left / 4 < end);
   health_.set_low_on_resources(left / 2 < end || others_.disk || memory_.alarmed() ||
                                others_.memory);
   if (!disk_.look(end - std::min(end, left))) return left - std::min(left, disk_limit_);
@@ -191,13 +191,14 @@ std::uint64_t ResourceWatch::look_at_disk() {
 void ResourceWatch::tick() {
   tick_timer_->start(runtime::aligned_wait(tick_period, reactor_.wall_ms()), [this] { tick(); });
   look();
+  limit_.tick(last_.resident_bytes);
   contexts_->all().front()->events().tend(reactor_.wall_ms());
   inspector_.local_node().sample_syncs();
   inspector_.ask_usage();
   exchange_->tick();
   // Free memory must not be the reason why caches shrink, which begins at two thirds of the limit.
   const bool is_short =
-      backend_.has_reduced_caches() || last_.resident_bytes > retention_limit(memory_limit_);
+      backend_.has_reduced_caches() || last_.resident_bytes > retention_limit(limit_.watermark());
   if (retention_.update(reactor_.now(), runtime::disk_traffic_bytes(), is_short))
     runtime::retain_free_memory(retention_.retains());
 }

@@ -15,6 +15,7 @@
 #include "broker/node/alarms/alarm_exchange.h"
 #include "broker/node/alarms/memory_guard.h"
 #include "broker/node/alarms/tenant_watch.h"
+#include "broker/node/alarms/watermark_watch.h"
 #include "broker/node/health.h"
 #include "broker/node/store/disk_backend.h"
 #include "broker/node/store/store_disk.h"
@@ -39,6 +40,8 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
     std::shared_ptr<service::ReactorContexts> contexts;
     peers::Wire& wire;
     const cluster::NodeStatus& node_status;
+    const storage::Database& database;
+    storage::ReadPool& read_pool;
   };
 
   static std::shared_ptr<ResourceWatch> start(const Parts& parts, const config::Settings& settings);
@@ -48,7 +51,6 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
 
  private:
   ResourceWatch(const Parts& parts, const config::Settings& settings);
-  void place_marks();
   void look();
   // Returns the bytes left below the limit.
   std::uint64_t look_at_memory();
@@ -60,7 +62,8 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
 
   runtime::Reactor& reactor_;
   const std::string directory_;
-  std::uint64_t memory_limit_, disk_limit_;
+  WatermarkWatch limit_;
+  std::uint64_t disk_limit_;
   StoreDisk& store_disk_;
   DiskBackend& backend_;
   NodeInspector& inspector_;

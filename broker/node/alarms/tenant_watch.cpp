@@ -74,12 +74,13 @@ void keep_what_protects_others(const catalog::Snapshot& catalog, const service::
 // It visits several threads, one after the other.
 struct TenantWatch::Survey {
   const std::shared_ptr<const catalog::Snapshot> catalog;
-  const bool is_short_here;
+  const bool is_short_here, is_index_covered;
   const BootTime began;
   service::Holdings holdings{};
 };
 
-void TenantWatch::set_short_here(bool is_short) {
+void TenantWatch::set_short_here(bool is_short, bool is_index_covered) {
+  is_index_covered_ = is_index_covered;
   is_short_here_ = is_short;
   if (is_short && !is_active_) look();
 }
@@ -99,7 +100,7 @@ void TenantWatch::look() {
   const auto catalog = with_.node_status.catalog();
   is_active_ = catalog && !is_stopped_ && (is_short_here_ || now < short_elsewhere_until_);
   if (!is_active_) return apply({}, {});
-  count_clients(std::make_shared<Survey>(catalog, is_short_here_, now), 0);
+  count_clients(std::make_shared<Survey>(catalog, is_short_here_, is_index_covered_, now), 0);
 }
 
 void TenantWatch::count_clients(const std::shared_ptr<Survey>& survey, std::size_t reactor) {
@@ -115,7 +116,7 @@ void TenantWatch::count_clients(const std::shared_ptr<Survey>& survey, std::size
 
 // Without contexts, the walk counts only the indexes.
 void TenantWatch::count_indexes(const std::shared_ptr<Survey>& survey) {
-  inspect::walk_usage({with_.backend.lanes(), {}, {}}, {},
+  inspect::walk_usage({with_.backend.lanes(), {}, {}, survey->is_index_covered}, {},
                       [self = shared_from_this(), survey](const inspect::NodeUsage& usage) {
                         for (const auto& [vhost, figures] : usage.vhosts)
                           survey->holdings.index_bytes[vhost] = figures.memory_bytes;

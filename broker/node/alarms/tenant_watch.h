@@ -32,7 +32,8 @@ class TenantWatch : public std::enable_shared_from_this<TenantWatch> {
 
   explicit TenantWatch(const Parts& parts) : with_(parts), timer_(parts.reactor) {}
 
-  void set_short_here(bool is_short);
+  // Stored messages do not count against a tenant while the watermark has grown to cover them.
+  void set_short_here(bool is_short, bool is_index_covered);
   // Another node is short. It repeats that every second.
   void on_short_elsewhere();
   void stop();
@@ -51,7 +52,7 @@ class TenantWatch : public std::enable_shared_from_this<TenantWatch> {
   runtime::Timer timer_;
   service::Restrictions restrictions_;
   BootTime short_elsewhere_until_{0}, next_log_{0};
-  bool is_short_here_ = false, is_active_ = false, is_stopped_ = false;
+  bool is_short_here_ = false, is_index_covered_ = false, is_active_ = false, is_stopped_ = false;
 };
 
 }  // namespace warren

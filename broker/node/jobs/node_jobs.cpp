@@ -183,7 +183,8 @@ class NodeJobs::Supervisor {
     budget_->starts_allowed =
         std::min(most, node.room(service::Pool::shovels) / backlog_buffer_bytes);
     // Stalled shovels do not keep the others from starting while the node has memory to spare.
-    if (budget_->starts_allowed == 0 && runtime::resident_octets() < node.watermark() / 2)
+    if (budget_->starts_allowed == 0 &&
+        runtime::resident_octets() < node.index_room() + (node.watermark() / 2))
       budget_->starts_allowed = 1;
   }
 

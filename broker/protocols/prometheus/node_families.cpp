@@ -68,6 +68,9 @@ void add_process(Page& page, const NodeReading& node) {
 }
 
 void add_heap(Page& page, const NodeReading& node) {
+  page.add({"warren_index_memory_bytes", gauge,
+            "Memory for the index of stored messages, which the default watermark follows"},
+           static_cast<double>(node.index_bytes));
   if (!node.heap) return;
   page.add({"warren_heap_bytes", gauge,
             "Memory that this process has allocated and not freed, including its caches"},

@@ -10,6 +10,7 @@
 #include "broker/queue/stream/cleaning_schedule.h"
 #include "broker/queue_group/dead_letter_feed.h"
 #include "broker/queue_group/events.h"
+#include "broker/queue_group/index_meter.h"
 #include "broker/queue_group/leader/entry_cache.h"
 #include "broker/queue_group/log_runs.h"
 #include "broker/queue_group/queue_state.h"
@@ -64,6 +65,7 @@ struct LeaderConfig {
   std::uint64_t segment_span = QueueParts::default_span;  // must be the same on all replicas
   PartTypes parts;  // likewise, apart from those of a level that the cluster has not reached
   Observer* observer = nullptr;
+  IndexGauge index_gauge;
   std::shared_ptr<PageStore> pages;  // for the local group; null: its log stays in memory
 };
 

@@ -43,9 +43,12 @@ inline constexpr std::size_t uncharged_bytes = 16u << 10;
 
 class MemoryBudget {
  public:
-  // The pools are fixed fractions of the node's high watermark.
+  // The pools are fixed fractions of the node's high watermark, without its index_room().
   void set_watermark(std::uint64_t bytes) { watermark_.store(bytes, std::memory_order_relaxed); }
   std::uint64_t watermark() const { return watermark_.load(std::memory_order_relaxed); }
+  // By how much the watermark has grown for the index of stored messages.
+  void set_index_room(std::uint64_t bytes) { index_room_.store(bytes, std::memory_order_relaxed); }
+  std::uint64_t index_room() const { return index_room_.load(std::memory_order_relaxed); }
   // True while the node has a memory alarm that would end if stalled consumers were closed.
   void set_alarm_due_to_output(bool due) {
     alarm_due_to_output_.store(due, std::memory_order_relaxed);
@@ -92,7 +95,7 @@ class MemoryBudget {
  private:
   friend class Charge;
 
-  std::atomic<std::uint64_t> watermark_{384u << 20}, output_limit_{UINT64_MAX};
+  std::atomic<std::uint64_t> watermark_{384u << 20}, index_room_{0}, output_limit_{UINT64_MAX};
   std::atomic<bool> alarm_due_to_output_{false}, is_critical_{false}, refuses_clients_{false};
   std::array<std::atomic<std::uint64_t>, pool_count> used_{};
 };

@@ -47,7 +47,7 @@ storage:
   # Empty: the default storage class.
   className: ""
 
-# Keep the memory limit well above vm_memory_high_watermark.absolute (384 MiB by default).
+# The memory watermark grows from 384 MiB with the stored messages, up to 60% of the memory limit.
 resources:
   requests: {cpu: 500m, memory: 512Mi}
   limits: {memory: 1Gi}

@@ -97,7 +97,10 @@ void UsageWalk::read_slice(std::size_t from) {
     const queue::QueueRecord* record =
         replica == nullptr ? nullptr : replica->state().machine().find(info.id);
     if (record == nullptr) continue;
-    vhosts_[info.vhost].memory_bytes += memory_of(record);
+    const std::uint64_t omitted =
+        sources_.omits_messages ? record->messages.memory_octets() + record->delayed.memory_octets()
+                                : 0;
+    vhosts_[info.vhost].memory_bytes += memory_of(record) - omitted;
     if (const auto led = stored_.find(info.group); led != stored_.end())
       led->second[info.vhost] += bytes_stored_in(*record);
   }

@@ -22,6 +22,7 @@ struct UsageSources {
   // One for each lane; empty if the node has no front end.
   std::vector<std::shared_ptr<service::ReactorContext>> contexts;
   std::string node;
+  bool omits_messages = false;  // the memory of a queue then counts only itself and its keys
 };
 
 // `done` runs on a reactor.

@@ -89,7 +89,8 @@ TEST_F(HealthTest, ReportsNoMemoryAlarmWhileItCatchesUp) {
 
 TEST_F(HealthTest, ReportsTheConfiguredLimitsUntilTheyAreChanged) {
   EXPECT_EQ(health_.resources().memory_limit, settings_.memory_limit);
-  health_.set_resource_limits(1, 2);
+  health_.set_memory_limit(1);
+  health_.set_disk_free_limit(2);
   EXPECT_EQ(health_.resources().memory_limit, 1u);
   EXPECT_EQ(health_.resources().disk_free_limit, 2u);
 }
