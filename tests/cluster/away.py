@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What nodes keep for one that is away: it goes on from their logs, if these are long enough, and
-they are bounded: 64 MiB of a group and 512 MiB of a node. More is published and consumed while a
-node is away; the others must not keep it, and the one that is back must catch up.
+without a backlog they are bounded: 64 MiB of a group and 512 MiB of a node. More is published and
+consumed while a node is away; the others must not keep it, and the one that is back must catch up.
 
   build/venv/bin/python tests/cluster/away.py --groups 8 --mib 1200
 """
