@@ -76,6 +76,8 @@ warren_test(metrics_long SCRIPT interop/moving_in/metrics_long.py queues SHARDS 
 warren_test(shared_machine_long SCRIPT cluster/shared_machine.py --connections 15000 SHARDS scale)
 warren_test(screenshots SCRIPT web/screenshots.py ${CMAKE_BINARY_DIR}/screenshots SHARDS scale)
 
+warren_long_forms(large-nodes cluster/large_nodes)
+
 warren_long_forms(streams interop/stream_protocol/leader_kills_long.py
   interop/kafka/kafka_move_long.py interop/kafka/kafka_move_older_long.py
   interop/kafka/kafka_move_flink_long.py
