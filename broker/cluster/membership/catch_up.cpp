@@ -26,6 +26,19 @@ std::string lacks(const inspect::Group& group, NodeId self, bool is_to_vote, std
   return {};
 }
 
+// True if the replica is moving here from a node that still serves it, so that the group has all
+// its voters without this one. Such moves can follow each other for days.
+bool is_spare(const catalog::GroupInfo& info, const inspect::Group& group, NodeId self) {
+  if (info.former.empty() || !info.desired_on(self)->voter) return false;
+  std::ptrdiff_t voters = 0;
+  for (const inspect::GroupMember& member : group.members) {
+    if (!member.voter) continue;
+    if (member.node == self || !is_in_sync(member, group)) return false;
+    ++voters;
+  }
+  return voters >= std::ranges::count_if(info.desired, &catalog::MemberAssignment::voter);
+}
+
 }  // namespace
 
 bool is_in_sync(const inspect::GroupMember& member, const inspect::Group& group) {
@@ -51,8 +64,9 @@ CatchUp look_at_replicas(NodeId self, std::span<const catalog::GroupInfo> wanted
   for (const catalog::GroupInfo& info : wanted) {
     const auto own = std::ranges::find(info.desired, self, &catalog::MemberAssignment::node);
     if (own == info.desired.end()) continue;
-    ++found.replicas;
     const auto group = std::ranges::find(groups, info.id, &inspect::Group::id);
+    if (group != groups.end() && is_spare(info, *group, self)) continue;
+    ++found.replicas;
     // A member that is not the leader lists the members, but reports none as online.
     if (group == groups.end() ||
         !std::ranges::any_of(group->members, &inspect::GroupMember::online)) {

@@ -1,5 +1,6 @@
 // Determines what a starting node still lacks before clients are sent to it. Each replica that the
-// catalog places on the node must have the group's log and the role that the catalog assigns. Pure.
+// catalog places on the node must have the group's log and the role that the catalog assigns,
+// unless it is still moving there from a healthy node. Pure.
 #pragma once
 
 #include <cstdint>

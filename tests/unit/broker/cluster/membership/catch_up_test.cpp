@@ -66,6 +66,20 @@ TEST(CatchUp, WaitsForTheRoleThatTheCatalogWants) {
             "0 of 1 replicas are in sync: group 1 has not added this node yet");
 }
 
+TEST(CatchUp, DoesNotWaitForAMoveFromAHealthyNode) {
+  catalog::GroupInfo moving = wanted(1);
+  moving.former = {{NodeId(2), DiskId(2), CatalogIndex(1), true}};
+  const auto text_with = [&](inspect::GroupMember former, bool has_vote) {
+    inspect::Group group = led(1, {self, "c@h", has_vote, true, 4000});
+    group.members.push_back(std::move(former));
+    return text_of(moving, group);
+  };
+  EXPECT_EQ(text_with({NodeId(2), "b@h", true, true, 10000}, false), "");
+  EXPECT_NE(text_with({NodeId(2), "b@h", true, false, 10000}, false), "") << "it is down";
+  EXPECT_NE(text_with({NodeId(2), "b@h", false, true, 10000}, false), "") << "it has no vote";
+  EXPECT_NE(text_with({NodeId(2), "b@h", true, true, 10000}, true), "") << "this node votes";
+}
+
 TEST(CatchUp, OneThatItsLeaderDoesNotHearIsNotInSync) {
   EXPECT_NE(text_of(wanted(1), led(1, {self, "c@h", true, false, 10000})), "");
 }
