@@ -6,8 +6,10 @@
 #include <ranges>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "broker/catalog/placement.h"
+#include "broker/cluster/placement/move_traffic.h"
 
 namespace warren::cluster {
 
@@ -35,6 +37,12 @@ Seats seats_of(const GroupInfo& group) {
   return seats;
 }
 
+Seats without_vote(const GroupInfo& group, std::size_t seat) {
+  Seats seats = seats_of(group);
+  seats[seat].voter = false;
+  return seats;
+}
+
 bool has(const Seats& seats, NodeId node) {
   return std::ranges::count(seats, node, &Seat::node) != 0;
 }
@@ -46,7 +54,7 @@ bool takes_replicas(const NodeInfo& node) {
 
 class Planner {
  public:
-  explicit Planner(const catalog::Roster& roster) : roster_(roster) {
+  explicit Planner(const catalog::Roster& roster) : roster_(roster), traffic_(roster) {
     const auto groups = roster.groups | std::views::drop(1);
     for (const GroupInfo& group : groups)
       empty_weight_ += group.size_mib / (roster.groups.size() - 1);
@@ -66,10 +74,12 @@ class Planner {
       if (!roster_.groups.front().names(one.id) && roster_.replicas_on(one.id) == 0)
         return catalog::ForgetNode{one.id};
     if (auto step = first_change(&Planner::spread_lead)) return step;
-    if (!roster_.settled()) return std::nullopt;
-    if (auto step = add_group()) return step;
+    if (awaits_quick_change()) return std::nullopt;
+    // New groups come before moves, because they fill a new node without copying anything.
+    if (auto step = add_group()) return awaits_leaders() ? std::nullopt : step;
     if (awaits_capacity()) return std::nullopt;
-    return first_change(&Planner::spread_replica);
+    if (auto step = first_change(&Planner::spread_vote)) return step;
+    return start_move();
   }
 
  private:
@@ -78,6 +88,16 @@ class Planner {
     std::uint64_t weight = 0, size_mib = 0;
     std::size_t leads = 0;
     std::map<std::uint32_t, std::size_t> leads_by_reactor;
+  };
+
+  // The move of the voter at `group->desired[seat]`.
+  struct Move {
+    const GroupInfo* group = nullptr;
+    std::size_t seat = 0;
+    NodeId to;
+    bool is_urgent = false;  // it separates voters or relieves a full disk
+
+    NodeId from() const { return group->desired[seat].node; }
   };
 
   const NodeInfo& node(NodeId id) const { return *roster_.node(id); }
@@ -98,9 +118,22 @@ class Planner {
     return !exceeds_capacity(id, 2 * group.size_mib);
   }
 
+  // The catalog's group and new groups settle within moments. Planning beside them would react to
+  // the half-way state of a series of commands, such as those of a rebalance.
+  bool awaits_quick_change() const {
+    const auto is_starting = [this](const GroupInfo& group) {
+      const auto starts = [&](const catalog::MemberAssignment& member) {
+        return member.assigned == group.changed && !node(member.node).away();
+      };
+      return !group.settled && group.former.empty() && std::ranges::all_of(group.desired, starts);
+    };
+    return !roster_.groups.front().settled || std::ranges::any_of(roster_.groups, is_starting);
+  }
+
+  // A node cannot be measured while it receives a replica, but it gets no other one meanwhile.
   bool awaits_capacity() const {
-    return roster_.has_sizes() && std::ranges::any_of(roster_.nodes, [](const NodeInfo& one) {
-             return takes_replicas(one) && !one.capacity_mib;
+    return roster_.has_sizes() && std::ranges::any_of(roster_.nodes, [this](const NodeInfo& one) {
+             return takes_replicas(one) && !one.capacity_mib && !traffic_.receives(one.id);
            });
   }
 
@@ -223,40 +256,131 @@ class Planner {
            });
   }
 
-  // Each move separates two voters that could fail together, relieves a full disk, or balances two
-  // nodes. None makes an earlier one of these worse, so the moves terminate.
-  Seats spread_replica(const GroupInfo& group) {
-    Seats seats = seats_of(group);
+  // The voters' seats that balancing may change, from the last to the first.
+  std::vector<std::size_t> movable_seats(const GroupInfo& group) const {
+    std::vector<std::size_t> seats;
     if (!is_whole(group)) return seats;
-    for (std::size_t i = seats.size(); i-- > (group.wish.pins_leader ? 1 : 0);) {
-      if (!seats[i].voter) continue;
-      const NodeId from = seats[i].node;
-      Seats others = seats;
-      others[i].voter = false;
-      for (Seat& learner : others)
-        if (!learner.voter && crowding(learner.node, others) < crowding(from, others)) {
-          learner.voter = true;
-          return others;
-        }
-      const NodeId to = group.wish.pins_members ? NodeId() : best_newcomer(group, others);
-      if (!to || !has_room(to, group) || crowding(to, others) > crowding(from, others)) continue;
-      if (crowding(to, others) == crowding(from, others) && !relieves(group, seats[i], to))
-        continue;
-      seats[i].node = to;
-      break;
-    }
+    for (std::size_t i = group.desired.size(); i-- > (group.wish.pins_leader ? 1 : 0);)
+      if (group.desired[i].voter) seats.push_back(i);
     return seats;
   }
 
-  bool relieves(const GroupInfo& group, Seat from, NodeId to) {
-    if (group.size_mib != 0 && exceeds_capacity(from.node, 0)) return true;
-    const bool idles_reactor = from.node == group.desired.front().node &&
-                               node(from.node).reactors() != 0 &&
-                               reactor_leads(from.node, group.id) == 1;
+  // Gives a vote to a learner, if that separates two voters that could fail together.
+  Seats spread_vote(const GroupInfo& group) {
+    for (const std::size_t seat : movable_seats(group)) {
+      Seats others = without_vote(group, seat);
+      const auto before = crowding(others[seat].node, others);
+      for (Seat& learner : others)
+        if (!learner.voter && crowding(learner.node, others) < before) {
+          learner.voter = true;
+          return others;
+        }
+    }
+    return seats_of(group);
+  }
+
+  // Each move separates two voters that could fail together, relieves a full disk, or balances two
+  // nodes. None makes an earlier one of these worse, so the moves terminate. That holds in any
+  // order of completion, because loads count every move from its start.
+  std::optional<Move> useful_move(const GroupInfo& group, std::size_t seat) {
+    const Seats others = without_vote(group, seat);
+    Move move{&group, seat, best_newcomer(group, others)};
+    if (!move.to || !has_room(move.to, group)) return std::nullopt;
+    const auto before = crowding(move.from(), others), after = crowding(move.to, others);
+    if (after > before) return std::nullopt;
+    move.is_urgent = after < before || (group.size_mib != 0 && exceeds_capacity(move.from(), 0));
+    if (!move.is_urgent && !balances(move)) return std::nullopt;
+    return move;
+  }
+
+  bool balances(const Move& move) {
+    const GroupInfo& group = *move.group;
+    const NodeId from = move.from();
+    const bool idles_reactor =
+        move.seat == 0 && node(from).reactors() != 0 && reactor_leads(from, group.id) == 1;
     // The margin keeps a small change of sizes from reversing the move.
     const std::uint64_t margin = weight_of(group) / 4;
     return !idles_reactor &&
-           loads_[to].weight + weight_of(group) + margin < loads_[from.node].weight;
+           loads_[move.to].weight + weight_of(group) + margin < loads_[from].weight;
+  }
+
+  // The moves off the heaviest nodes come first. Balancing waits for the urgent moves, because they
+  // change the loads. An urgent move takes a leader's replica last, because a reactor that no
+  // longer leads would get a new group.
+  std::vector<Move> useful_moves() {
+    std::vector<Move> moves;
+    for (const GroupInfo& group : roster_.groups | std::views::drop(1)) {
+      if (group.wish.pins_members) continue;
+      for (const std::size_t seat : movable_seats(group))
+        if (const auto move = useful_move(group, seat)) moves.push_back(*move);
+    }
+    if (std::ranges::any_of(moves, &Move::is_urgent))
+      std::erase_if(moves, std::not_fn(&Move::is_urgent));
+    std::ranges::stable_sort(moves, std::greater(), [this](const Move& move) {
+      return std::pair(!move.is_urgent || move.seat != 0, loads_[move.from()].weight);
+    });
+    return moves;
+  }
+
+  // The nodes that would suit the group as well as the move's receiver, whether they run or not.
+  std::vector<NodeId> alternatives(const Move& move) {
+    const GroupInfo& group = *move.group;
+    const Seats others = without_vote(group, move.seat);
+    const auto least = crowding(move.to, others);
+    std::vector<NodeId> nodes;
+    for (const NodeInfo& one : roster_.nodes)
+      if (!one.leaving && !group.wish.bars(one.id) && !has(others, one.id) &&
+          has_room(one.id, group) && crowding(one.id, others) == least)
+        nodes.push_back(one.id);
+    return nodes;
+  }
+
+  // The weight at which balancing will leave `nodes`, and the group's members in the same zone.
+  // A node that is down counts too, so that its share is left for it.
+  std::uint64_t fair_weight(const Move& move, std::vector<NodeId> nodes) {
+    for (const auto& member : move.group->desired)
+      if (node(member.node).description->zone == node(move.to).description->zone)
+        nodes.push_back(member.node);
+    std::uint64_t sum = 0;
+    for (const NodeId id : nodes)
+      sum += loads_[id].weight;
+    return sum / nodes.size();
+  }
+
+  // Returns the move with a receiver that is free now. It must take neither node beyond the fair
+  // weight, or a fast receiver would collect the replicas of a slow one and pass them on later.
+  std::optional<Move> with_free_receiver(const Move& best) {
+    const GroupInfo& group = *best.group;
+    if (traffic_.sends(group.desired.front().node)) return std::nullopt;
+    const std::vector<NodeId> nodes = alternatives(best);
+    Move move = best;
+    move.to = NodeId();
+    for (const NodeId id : nodes)
+      if (takes_replicas(node(id)) && !traffic_.receives(id) &&
+          !exceeds_capacity(id, 2 * group.size_mib + traffic_.outgoing_mib(id)) &&
+          (!move.to || loads_[id].weight < loads_[move.to].weight))
+        move.to = id;
+    if (!move.to) return std::nullopt;
+    const std::uint64_t fair = fair_weight(move, nodes), half = weight_of(group) / 2;
+    const bool fits = loads_[move.to].weight + half <= fair;
+    const bool is_good = move.is_urgent
+                             ? fits || loads_[move.to].weight <= loads_[best.to].weight
+                             : fits && fair + half <= loads_[move.from()].weight && balances(move);
+    return is_good ? std::optional(move) : std::nullopt;
+  }
+
+  // The last moves, which only even out what the fair weight leaves, run one at a time.
+  std::optional<catalog::Command> start_move() {
+    const auto command = [this](const Move& move) {
+      Seats seats = seats_of(*move.group);
+      seats[move.seat].node = move.to;
+      return catalog::PlaceGroup{move.group->id, std::move(seats), roster_.layout.changed};
+    };
+    const std::vector<Move> moves = useful_moves();
+    for (const Move& best : moves)
+      if (const auto move = with_free_receiver(best)) return command(*move);
+    if (moves.empty() || !roster_.settled()) return std::nullopt;
+    return command(moves.front());
   }
 
   // True if a reactor of the node leads no group, unless an operator takes replicas off the node.
@@ -266,6 +390,15 @@ class Planner {
     const auto leads = [](const auto& reactor) { return reactor.second != 0; };
     return std::cmp_less(std::ranges::count_if(loads_[one.id].leads_by_reactor, leads),
                          one.reactors());
+  }
+
+  // True if a node that needs a group may get to lead one of those that are changing.
+  bool awaits_leaders() {
+    return std::ranges::any_of(roster_.groups, [this](const GroupInfo& group) {
+      return !group.settled && std::ranges::any_of(group.desired, [this](const auto& member) {
+        return needs_group(node(member.node));
+      });
+    });
   }
 
   // Groups are never removed, so none is added while a missing node keeps leaders from moving, or
@@ -298,6 +431,7 @@ class Planner {
   }
 
   const catalog::Roster& roster_;
+  const MoveTraffic traffic_;
   // Includes the mean size of a group, so that the count and the bytes of replicas weigh the same.
   std::uint64_t empty_weight_ = least_weight_mib;
   std::map<NodeId, Load> loads_;

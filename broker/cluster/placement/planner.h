@@ -10,8 +10,9 @@
 namespace warren::cluster {
 
 // Returns nullopt if nothing needs to change, or if the next step must wait for a group or a node.
-// Missing replicas are added first, for all groups at once. Replicas that only need rebalancing
-// move one at a time.
+// Missing replicas are added first, for all groups at once. A replica that only needs rebalancing
+// moves when its group is settled, and neither its sender nor its receiver has that role in another
+// move (move_traffic.h).
 std::optional<catalog::Command> plan_next(const catalog::Roster& roster);
 
 }  // namespace warren::cluster

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/cluster/placement/move_traffic.h"
+
 namespace warren::cluster {
 
 namespace {
@@ -28,6 +30,20 @@ std::optional<std::uint64_t> measured_size(GroupId group, const std::vector<Size
   return size;
 }
 
+// A node that has joined or restarted has no capacity, and no further move starts until it has one.
+std::optional<catalog::RecordSizes> missing_capacities(const catalog::Roster& roster,
+                                                       const std::vector<SizeSample>& samples) {
+  const MoveTraffic traffic(roster);
+  catalog::RecordSizes changes;
+  for (const SizeSample& sample : samples) {
+    const catalog::NodeInfo* node = roster.node(sample.node);
+    if (node != nullptr && !node->capacity_mib && !traffic.receives(node->id))
+      changes.nodes.push_back({node->id, measured_capacity(sample)});
+  }
+  if (changes.nodes.empty() || !roster.has_sizes()) return std::nullopt;
+  return changes;
+}
+
 }  // namespace
 
 SizeFilter::Deviation SizeFilter::Deviation::from(std::uint64_t value) const {
@@ -48,7 +64,7 @@ std::optional<catalog::RecordSizes> SizeFilter::add(const catalog::Roster& roste
   auto sizes = std::exchange(sizes_, {});
   auto capacities = std::exchange(capacities_, {});
   // A replica that is being copied takes disk space before it has a size.
-  if (!roster.settled()) return std::nullopt;
+  if (!roster.settled()) return missing_capacities(roster, samples);
 
   catalog::RecordSizes changes;
   for (const catalog::GroupInfo& group : roster.groups) {

@@ -1,8 +1,12 @@
 #include "broker/cluster/placement/planner.h"
 
 #include <fmt/format.h>
+#include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
+#include <string_view>
+#include <vector>
 
 #include "raft/random.h"
 #include "tests/unit/broker/catalog/fixture.h"
@@ -273,6 +277,16 @@ TEST_F(Spreading, NodesMayHaveDifferentNumbersOfReactors) {
   EXPECT_EQ(leading_reactors(), 15u);
 }
 
+TEST_F(Spreading, SeparatingZonesLeavesTheLeadersInPlaceAndAddsNoFurtherGroup) {
+  grow(3, 2);
+  join();
+  for (NodeId node(1); node.value <= 4; ++node)
+    ok(DescribeNode{node, {.zone = std::string(1, "aabc"[node.value - 1]), .reactors = 2}});
+  rest();
+  EXPECT_EQ(roster().groups.size() - 1, 10u);
+  EXPECT_EQ(roster().replicas_on(NodeId(1)), 5);
+}
+
 TEST_F(Spreading, ANodeWithLargeReplicasHandsSomeOver) {
   grow(6, 1);
   fill_first_node(10'000);
@@ -318,6 +332,235 @@ TEST_F(Spreading, PlanningEndsForAnySizesAndCapacities) {
     rest();
   }
   EXPECT_LE(roster().groups.size() - 1, 24u);
+}
+
+// Plays the groups' part: moves take random times, and every start of one is checked.
+class Moving : public Spreading {
+ protected:
+  struct Move {
+    GroupId group;
+    NodeId sender, from, to;
+    std::uint64_t ends = 0;
+  };
+  static constexpr std::uint64_t mean_duration = 100;
+
+  // Nodes join in the zones of these letters. A space means no zone.
+  void add_nodes(std::string_view zones) {
+    for (const char zone : zones) {
+      join();
+      const NodeId node = roster().last_node;
+      ok(DescribeNode{node, {.zone = zone == ' ' ? "" : std::string(1, zone), .reactors = 1}});
+    }
+  }
+  void begin_with(std::string_view zones) {
+    ok(DescribeNode{NodeId(1), {.zone = zones[0] == ' ' ? "" : "a", .reactors = 1}});
+    add_nodes(zones.substr(1));
+    rest();
+  }
+  void record_capacities() {
+    RecordSizes sizes;
+    for (const NodeInfo& node : roster().nodes)
+      if (!node.capacity_mib) sizes.nodes.push_back({node.id, max_recorded_mib});
+    ok(sizes);
+  }
+  void record_sizes(std::uint64_t least_mib, std::uint64_t most_mib) {
+    RecordSizes sizes;
+    for (const GroupInfo& group : roster().groups)
+      sizes.groups.push_back({group.id, random_.between(least_mib, most_mib)});
+    ok(sizes);
+    record_capacities();
+  }
+
+  // Commits the planner's steps until it waits. Steps that copy nothing settle at once.
+  void start_moves() {
+    for (int steps = 0; steps < 1000; ++steps) {
+      for (const GroupInfo& group : roster().groups)
+        if (!group.settled && std::ranges::count(running_, group.id, &Move::group) == 0)
+          ok(SettleGroup{group.id, group.changed});
+      const Roster before = roster();
+      const auto step = plan_next(before);
+      if (!step) return;
+      ok(*step);
+      const auto* placed = std::get_if<PlaceGroup>(&*step);
+      if (placed != nullptr && placed->group.value < before.groups.size())
+        check_step(before.groups[placed->group.value], roster().groups[placed->group.value]);
+    }
+    FAIL() << "the planner never waits";
+  }
+  void check_step(const GroupInfo& before, const GroupInfo& after) {
+    EXPECT_EQ(std::ranges::count(running_, after.id, &Move::group), 0) << "it is still moving";
+    if (after.former.empty()) return;
+    ASSERT_EQ(after.former.size(), 1u);
+    ASSERT_EQ(after.desired.size(), before.desired.size());
+    Move move{after.id, before.desired.front().node, after.former.front().node};
+    for (const MemberAssignment& member : after.desired)
+      if (!before.names(member.node)) move.to = member.node;
+    ASSERT_TRUE(move.to);
+    move.ends = now_ + random_.between(mean_duration / 2, mean_duration * 3 / 2);
+    for (const Move& other : running_) {
+      EXPECT_NE(other.to, move.to);
+      EXPECT_TRUE(other.sender != move.sender || is_stuck(other));
+    }
+    running_.push_back(move);
+    started_.push_back(move);
+  }
+  bool is_stuck(const Move& move) const { return roster().node(move.to)->away(); }
+
+  // Returns false if no move can finish. The catalog is restored from its snapshot each time, like
+  // that of a new leader.
+  bool finish_one() {
+    const auto next = std::ranges::min_element(
+        running_, {}, [this](const Move& move) { return std::pair(is_stuck(move), move.ends); });
+    if (next == running_.end() || is_stuck(*next)) return false;
+    now_ = std::max(now_, next->ends);
+    running_.erase(next);
+    catalog_ = Catalog::restore(catalog_.snapshot_octets()).value();
+    start_moves();
+    return true;
+  }
+  void finish_all() {
+    start_moves();
+    while (finish_one())
+      ASSERT_LT(started_.size(), 1000u) << "the moves never end";
+  }
+
+  // With groups of one size, a node that both gains and loses replicas has made a needless copy.
+  void expect_no_detours() const {
+    for (const Move& move : started_)
+      EXPECT_EQ(std::ranges::count(started_, move.to, &Move::from), 0) << move.to.value;
+  }
+  std::ptrdiff_t imbalance() const {
+    const Roster now = roster();
+    std::set<std::ptrdiff_t> counts;
+    for (const NodeInfo& node : now.nodes)
+      counts.insert(now.replicas_on(node.id));
+    return *counts.rbegin() - *counts.begin();
+  }
+
+  raft::Random random_{1};
+  std::vector<Move> running_, started_;
+  std::uint64_t now_ = 0;
+};
+
+class MovingSeeds : public Moving, public testing::WithParamInterface<std::uint64_t> {
+ protected:
+  MovingSeeds() { random_ = raft::Random(GetParam()); }
+
+  // Gives nine nodes 72 groups of one size, in three zones for odd seeds, and adds three nodes.
+  void grow_from_nine_to_twelve() {
+    const std::string zones = GetParam() % 2 == 0 ? "   " : "abc";
+    begin_with(zones + zones + zones);
+    for (GroupId id = roster().groups.back().id.next(); id.value <= 72; ++id) {
+      const auto seat = [&](std::uint32_t i) { return Seat{NodeId(1 + (id.value + i) % 9)}; };
+      ok(PlaceGroup{id, {seat(0), seat(1), seat(2)}, roster().layout.changed});
+    }
+    rest();
+    add_nodes(zones);
+    start_moves();
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Seeds, MovingSeeds, testing::Range<std::uint64_t>(0, 8));
+
+TEST_P(MovingSeeds, AllNewNodesReceiveAtOnce) {
+  grow_from_nine_to_twelve();
+  EXPECT_EQ(running_.size(), 3u);
+  finish_all();
+  EXPECT_LE(imbalance(), 1);
+  expect_no_detours();
+  EXPECT_LT(now_, started_.size() * mean_duration * 45 / 100);
+}
+
+TEST_P(MovingSeeds, AMoveToADeadNodeStopsNoOtherAndItsShareWaitsForIt) {
+  grow_from_nine_to_twelve();
+  ASSERT_FALSE(running_.empty());
+  const Move stuck = running_.front();
+  const MemberAssignment learner = *roster().groups[stuck.group.value].desired_on(stuck.to);
+  stop(stuck.to);
+  finish_all();
+  ASSERT_EQ(running_.size(), 1u);
+  for (NodeId node(10); node.value <= 12; ++node)
+    EXPECT_TRUE(node == stuck.to || roster().replicas_on(node) >= 18) << node.value;
+
+  start(stuck.to.value);
+  start_moves();
+  EXPECT_EQ(*roster().groups[stuck.group.value].desired_on(stuck.to), learner);
+  finish_all();
+  EXPECT_LE(imbalance(), 1);
+  expect_no_detours();
+}
+
+TEST_P(MovingSeeds, MovesEndAndSeparateZonesWhateverHappensMeanwhile) {
+  begin_with("aab");
+  for (int change = 0; change < 6; ++change) {
+    add_nodes(std::string(random_.between(1, 2), "abcd"[random_.between(0, 3)]));
+    running_.empty() ? record_sizes(0, 20'000) : record_capacities();
+    start_moves();
+    const NodeId down(static_cast<std::uint32_t>(random_.between(1, roster().nodes.size())));
+    stop(down);
+    for (auto count = random_.between(0, 6); count > 0; --count)
+      finish_one();
+    start(down.value);
+  }
+  record_capacities();
+  finish_all();
+  const Roster now = roster();
+  std::set<std::string> all;
+  for (const NodeInfo& node : now.nodes)
+    all.insert(node.description->zone);
+  for (const GroupInfo& group : now.groups | std::views::drop(1)) {
+    std::set<std::string> zones;
+    for (const MemberAssignment& member : group.desired)
+      zones.insert(now.node(member.node)->description->zone);
+    EXPECT_EQ(zones.size(), std::min<std::size_t>(all.size(), 3));
+  }
+}
+
+TEST_F(Moving, AFullNodeHandsReplicasToSeveralNodesAtOnce) {
+  begin_with("         ");
+  record_sizes(1000, 1000);
+  rest();
+  ok(RecordSizes{{}, {{NodeId(1), 500}}});
+  start_moves();
+  EXPECT_GE(std::ranges::count(running_, NodeId(1), &Move::from), 3);
+  finish_all();
+  EXPECT_EQ(mib_on(1), 0u);
+}
+
+TEST_F(Moving, ALeavingNodeHandsAllReplicasOverAtOnce) {
+  begin_with("      ");
+  ok(SetLeaving{{NodeId(1)}});
+  plan();
+  EXPECT_TRUE(std::ranges::none_of(roster().groups, [](const GroupInfo& group) {
+    return group.id != catalog_group_id && group.desired_on(NodeId(1)) != nullptr;
+  }));
+}
+
+TEST_F(Moving, ANodeThatJoinsDuringAMoveDoesNotWaitForIt) {
+  begin_with("   ");
+  record_sizes(10'000, 10'000);
+  add_nodes(" ");
+  record_capacities();
+  start_moves();
+  ASSERT_EQ(running_.size(), 1u);
+  const std::size_t groups = roster().groups.size();
+  add_nodes(" ");
+  record_capacities();
+  start_moves();
+  EXPECT_EQ(roster().groups.size(), groups + 2);
+  EXPECT_EQ(running_.size(), 2u);
+}
+
+TEST_F(Moving, ARestartedReceiverWithoutACapacityStopsNoOtherMove) {
+  begin_with("   ");
+  record_sizes(10'000, 10'000);
+  add_nodes("  ");
+  record_capacities();
+  start_moves();
+  ASSERT_EQ(running_.size(), 2u);
+  start(running_.front().to.value);
+  running_.pop_back();
+  start_moves();
+  EXPECT_EQ(running_.size(), 2u);
 }
 
 TEST_F(Planning, SizesNeedLevelThree) {

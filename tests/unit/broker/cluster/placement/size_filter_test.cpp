@@ -68,5 +68,16 @@ TEST_F(SizeFiltering, NothingIsRecordedWhileAReplicaMoves) {
   EXPECT_EQ(measure(100, 5000), 0);
 }
 
+TEST_F(SizeFiltering, ANodeThatReceivesNothingGetsItsFirstCapacityDuringAMove) {
+  ok(catalog::RecordSizes{{{GroupId(1), 5000}}});
+  ok(catalog::PlaceGroup{GroupId(1), {{NodeId(1)}}, roster().layout.changed});
+  ok(catalog::SettleGroup{GroupId(1), roster().groups[1].changed});
+  ok(catalog::PlaceGroup{GroupId(1), {{NodeId(1)}, {NodeId(2)}}, roster().layout.changed});
+  EXPECT_FALSE(filter_.add(roster(), {{NodeId(2), 100'000, 90'000}}));
+  EXPECT_EQ(measure(100, 9000), 1);
+  EXPECT_EQ(roster().nodes[0].capacity_mib, 80'000u);
+  EXPECT_EQ(roster().groups[1].size_mib, 5000u);
+}
+
 }  // namespace
 }  // namespace warren::cluster
