@@ -9,6 +9,7 @@
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <random>
 #include <utility>
@@ -17,6 +18,7 @@
 #include "storage/check.h"
 #include "storage/compatibility/format_check.h"
 #include "storage/compatibility/rocksdb_version.h"
+#include "storage/disk/file_listing.h"
 #include "storage/disk/log_padding.h"
 #include "storage/disk/retrying_file_system.h"
 #include "storage/integrity/damage_reports.h"
@@ -91,7 +93,11 @@ rocksdb::DBOptions database_options(const DatabaseOptions& given, rocksdb::Env& 
   options.max_log_file_size = 1 << 20;
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
-  options.listeners.push_back(make_damage_listener());
+  // RocksDB would list the directory under its mutex every six hours. It still does at the opening
+  // and after a failed job, and the SpaceReclaimer asks for it after a cancelled copy.
+  options.delete_obsolete_files_period_micros =
+      std::chrono::years(100) / std::chrono::microseconds(1);
+  options.listeners = {make_damage_listener(), make_file_listener()};
   options.env = &env;
   return options;
 }

@@ -20,14 +20,18 @@ struct SpacePlanConfig {
   // bytes plus 512 MiB, which must also cover the write-ahead log and the entries kept for other
   // members.
   std::uint64_t slack_bytes = 128u << 20;
-  // The most to copy in one compaction, unless that would reclaim nothing. This much free space is
-  // needed at once.
+  // The most to copy at a time, or an eighth of the live bytes, unless that would reclaim nothing.
   std::uint64_t copy_bytes = 256u << 20;
+  // One compaction of a copy moves at most this many live bytes, and rewrites about this many bytes
+  // of keys (copy_steps.h). No sweep and no other compaction runs meanwhile.
+  std::uint64_t step_bytes = 1u << 30;
+  std::uint64_t step_key_bytes = 16u << 20;
 };
 
 struct BlobFile {
   std::uint64_t bytes = 0;
   std::uint64_t garbage = 0;
+  std::uint64_t number = 0;
 };
 
 struct SpaceUse {

@@ -13,10 +13,15 @@
 #include <utility>
 #include <vector>
 
+#include "storage/disk/copy_steps.h"
 #include "storage/disk/pinned_deletions.h"
 #include "storage/disk/record_filter.h"
 #include "storage/group_log.h"
+#include "storage/index_runs.h"
+#include "storage/integrity/damage_reports.h"
+#include "storage/integrity/state_copy.h"
 #include "storage/keys.h"
+#include "storage/log_records.h"
 #include "storage/snapshot_store.h"
 
 namespace warren::storage {
@@ -82,6 +87,26 @@ std::uint64_t snapshot_number(const Database& database, raft::GroupId group) {
   return record ? record->number : 0;
 }
 
+// Reads a group's own entries, never those that are staged for a snapshot.
+class SampleReader {
+ public:
+  SampleReader(const Database& database, raft::GroupId group) : database_(database), group_(group) {
+    if (const auto record = StateCopy::of(database).get(state_key(StateTag::installed, group)))
+      installed_ = decode_installed(*record).value_or(std::vector<InstalledRange>());
+  }
+
+  std::optional<raft::Entry> entry(raft::Index index) const {
+    ReadEntry read = read_record(database_, {group_, index, generation_of(installed_, index)});
+    if (!read.error.empty()) report_damage(database_, {group_, index, read.error});
+    return std::move(read.entry);
+  }
+
+ private:
+  const Database& database_;
+  const raft::GroupId group_;
+  std::vector<InstalledRange> installed_;
+};
+
 // The size of a group's live entries, estimated from a sample of those below `end`.
 struct Weight {
   double wanted = 0;  // bytes that are still needed
@@ -89,7 +114,7 @@ struct Weight {
   std::size_t costly_samples = 0;
 };
 
-Weight weigh_sample(RecordTrimmer& trimmer, SnapshotReader& reader,
+Weight weigh_sample(RecordTrimmer& trimmer, const SampleReader& reader,
                     const std::vector<raft::Index>& sample) {
   Weight sum;
   double entries = 0;
@@ -109,8 +134,8 @@ Weight weigh_sample(RecordTrimmer& trimmer, SnapshotReader& reader,
 }
 
 // A few samples are enough if they are large and have lost nothing but headers, as in a stream.
-Weight weigh(RecordTrimmer& trimmer, SnapshotReader& reader, raft::Index end) {
-  const std::vector<raft::Index> sample = trimmer.sample(samples, end);
+Weight weigh_enough(RecordTrimmer& trimmer, const SampleReader& reader,
+                    const std::vector<raft::Index>& sample) {
   if (sample.size() > first_samples) {
     std::vector<raft::Index> few(first_samples);
     for (std::size_t i = 0; i < few.size(); ++i)
@@ -120,6 +145,30 @@ Weight weigh(RecordTrimmer& trimmer, SnapshotReader& reader, raft::Index end) {
       return found;
   }
   return weigh_sample(trimmer, reader, sample);
+}
+
+// Entries from `end` on cannot be trimmed, and a log that is kept for a follower may hold most.
+Weight weigh(RecordTrimmer& trimmer, const SampleReader& reader, raft::Index end) {
+  const std::vector<raft::Index> sample = trimmer.sample(samples, end);
+  Weight found = weigh_enough(trimmer, reader, sample);
+  if (found.lost == 0) return found;
+  const std::size_t all = std::max(trimmer.sample(samples, highest_index).size(), sample.size());
+  found.lost *= static_cast<double>(sample.size()) / static_cast<double>(all);
+  return found;
+}
+
+// Moves the live blobs of these keys out of the oldest files, which are the given share of all.
+rocksdb::Status copy_range(Database& database, const KeyRange& keys, double share,
+                           std::atomic<bool>& canceled) {
+  rocksdb::CompactRangeOptions options;
+  options.canceled = &canceled;
+  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+  options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kForce;
+  options.blob_garbage_collection_age_cutoff = std::min(1.0, share);
+  const rocksdb::Slice first = keys.first, last = keys.last;
+  const bool all = keys == KeyRange();
+  return database.db().CompactRange(options, database.log(), all ? nullptr : &first,
+                                    all ? nullptr : &last);
 }
 
 std::vector<raft::GroupId> groups_of(Database& database) {
@@ -132,11 +181,15 @@ SpaceReclaimer::SpaceReclaimer(Database& database, MakeTrimmer make_trimmer,
                                const SpacePlanConfig& config, std::chrono::milliseconds interval)
     : database_(database),
       filter_(*RecordFilter::of(database)),
+      counts_(file_counts(database)),
       make_trimmer_(std::move(make_trimmer)),
       config_(config),
       interval_(interval),
+      listing_(database),
       swept_at_(Clock::now() - long_sweep_delay),
       pinned_(std::make_unique<PinnedDeletions>()),
+      initial_bytes_(
+          property(database, database.log(), rocksdb::DB::Properties::kLiveBlobFileSize)),
       thread_([this] { run(); }) {}
 
 SpaceReclaimer::~SpaceReclaimer() {
@@ -159,73 +212,54 @@ void SpaceReclaimer::run() {
 
 void SpaceReclaimer::look() {
   const bool quiet = is_quiet();
-  const auto unswept = Clock::now() - swept_at_;
-  sweep_released();
-  SpaceUse found = use();
-  if (is_sweep_due(config_, found, unswept >= sweep_delay) ||
-      ((quiet || unswept >= long_sweep_delay) && may_sweep_pay(config_, found))) {
-    sweep();
-    found = use();
-  }
+  listing_.renew_if_outdated();
+  sweep_if_due(quiet);
   // The next check must not mistake the sweep's own effects for client activity.
-  deleted_ = filter_.deleted();
-  written_ += new_files();
+  activity_.deleted = filter_.deleted();
+  activity_.flushed_bytes = counts_.flushed_bytes;
   sweep_state();
+  SpaceUse found = use();
   if (found.bytes() < config_.min_gain_bytes || Clock::now() < copy_after_) return;
   found.trimmable = std::min(trimmable_, found.live());
   scan(quiet ? idle_survey_pause : busy_survey_pause(found));
   found.trimmable = std::min(trimmable_, found.live());
-  const std::uint64_t allowed = written_ / 5 * 4;
-  const std::uint64_t credit = allowed - std::min(allowed, copied_);
-  if (const auto files = files_to_copy(config_, found, quiet, credit)) copy(found, *files);
+  if (const auto last_file = last_file_to_copy(found, quiet)) copy(*last_file);
 }
 
+// Returns the use as if all blob files were one.
 SpaceUse SpaceReclaimer::use() const {
-  rocksdb::ColumnFamilyMetaData log;
-  database_.db().GetColumnFamilyMetaData(database_.log(), &log);
-  SpaceUse use;
-  std::ranges::sort(log.blob_files, {}, &rocksdb::BlobMetaData::blob_file_number);
-  for (const rocksdb::BlobMetaData& file : log.blob_files) {
-    use.files.push_back({file.blob_file_size, file.garbage_blob_bytes});
-    use.entries += file.total_blob_count - file.garbage_blob_count;
-  }
-  use.key_bytes = log.size;
+  SpaceUse use = listing_.sum();
   use.deleted = filter_.deleted();
-  if (use.deleted > 0) use.wal_bytes = wal_bytes(database_);
+  // The write-ahead log decides about a sweep only if the files are too small for one, and then the
+  // directory is small too.
+  if (use.deleted > 0 && use.bytes() < config_.min_gain_bytes) use.wal_bytes = wal_bytes(database_);
   std::error_code error;
   const auto space = std::filesystem::space(database_.directory(), error);
   use.free = error ? 0 : space.available;
   return use;
 }
 
-// Returns the size of the blob files created since the last call.
-std::uint64_t SpaceReclaimer::new_files() {
-  rocksdb::ColumnFamilyMetaData log;
-  database_.db().GetColumnFamilyMetaData(database_.log(), &log);
-  std::uint64_t bytes = 0;
-  std::uint64_t newest = newest_file_;
-  for (const rocksdb::BlobMetaData& file : log.blob_files) {
-    if (file.blob_file_number > newest_file_) bytes += file.blob_file_size;
-    newest = std::max(newest, file.blob_file_number);
-  }
-  newest_file_ = newest;
-  return bytes;
-}
-
 // Whether the node is idle: no client publishes or consumes, and no deletions arrive that could
 // make copying unnecessary.
 bool SpaceReclaimer::is_quiet() {
-  const std::uint64_t came = new_files();
-  written_ += came;
-  const std::uint64_t writes = database_.db().GetLatestSequenceNumber();
-  const std::uint64_t memtable =
-      property(database_, database_.log(), rocksdb::DB::Properties::kCurSizeActiveMemTable);
-  const std::uint64_t deleted = filter_.deleted();
-  const bool busy = came > 0 || writes > std::exchange(writes_, writes) + quiet_writes ||
-                    memtable > std::exchange(memtable_, memtable) + quiet_bytes ||
-                    deleted != std::exchange(deleted_, deleted);
-  if (busy) busy_at_ = Clock::now();
+  const Activity now{
+      database_.db().GetLatestSequenceNumber(),
+      property(database_, database_.log(), rocksdb::DB::Properties::kCurSizeActiveMemTable),
+      counts_.flushed_bytes, filter_.deleted()};
+  const Activity last = std::exchange(activity_, now);
+  if (now.flushed_bytes > last.flushed_bytes || now.writes > last.writes + quiet_writes ||
+      now.memtable_bytes > last.memtable_bytes + quiet_bytes || now.deleted != last.deleted)
+    busy_at_ = Clock::now();
   return Clock::now() - busy_at_ >= quiet_time;
+}
+
+void SpaceReclaimer::sweep_if_due(bool quiet) {
+  const auto unswept = Clock::now() - swept_at_;
+  sweep_released();
+  const SpaceUse found = use();
+  if (is_sweep_due(config_, found, unswept >= sweep_delay) ||
+      ((quiet || unswept >= long_sweep_delay) && may_sweep_pay(config_, found)))
+    sweep();
 }
 
 // Compacts the deleted key ranges, so that tombstones remove their keys. Blobs are not moved.
@@ -239,11 +273,14 @@ void SpaceReclaimer::sweep() {
   for (const auto& [group, entries] : deleted)
     if (!compact(group, entries, /*last_level_too=*/false)) filter_.note_deleted(group, entries);
   swept_at_ = Clock::now();
+  listing_.renew_if_outdated();
 }
 
 void SpaceReclaimer::sweep_released() {
-  for (const auto& [group, entries] : pinned_->take_released(oldest_snapshot(database_)))
+  const auto released = pinned_->take_released(oldest_snapshot(database_));
+  for (const auto& [group, entries] : released)
     if (!compact(group, entries, /*last_level_too=*/true)) pinned_->add({{group, entries}}, 0);
+  if (!released.empty()) listing_.renew_if_outdated();
 }
 
 bool SpaceReclaimer::compact(raft::GroupId group, const DeletedEntries& entries,
@@ -262,6 +299,8 @@ bool SpaceReclaimer::compact(raft::GroupId group, const DeletedEntries& entries,
 
 // Compacts the column family "state", where replaced snapshots accumulate.
 void SpaceReclaimer::sweep_state() {
+  if (const std::uint64_t jobs = counts_.state_jobs; std::exchange(state_jobs_, jobs) == jobs)
+    return;
   const std::uint64_t bytes =
       property(database_, database_.state(), rocksdb::DB::Properties::kTotalSstFilesSize);
   const std::uint64_t live =
@@ -286,7 +325,8 @@ void SpaceReclaimer::scan(int pause_factor) {
       survey = last;
     } else if (auto reader = SnapshotReader::open(database_, group); reader && !stop_) {
       const auto trimmer = make_trimmer_(group, *reader);
-      const Weight found = trimmer ? weigh(*trimmer, *reader, survey.log_start) : Weight();
+      const Weight found =
+          trimmer ? weigh(*trimmer, {database_, group}, survey.log_start) : Weight();
       survey.trimmable = static_cast<std::uint64_t>(found.lost);
       survey.wanted = static_cast<std::uint64_t>(found.wanted);
     }
@@ -298,9 +338,21 @@ void SpaceReclaimer::scan(int pause_factor) {
   scan_took_ = scanned_at_ - began;
 }
 
+// Returns the number of the newest blob file that a copy should empty, if one is worthwhile.
+std::optional<std::uint64_t> SpaceReclaimer::last_file_to_copy(const SpaceUse& sum, bool quiet) {
+  const PlanFacts facts{counts_.listings, sum.trimmable, sum.free / (sum.bytes() / 64 + 1), quiet};
+  if (std::exchange(last_plan_, facts) == facts) return std::nullopt;
+  SpaceUse use = sum;
+  use.files = listing_.files().files;
+  const std::uint64_t allowed = (initial_bytes_ + counts_.flushed_bytes) / 5 * 4;
+  const std::uint64_t credit = allowed - std::min(allowed, counts_.copied_bytes.load());
+  const auto files = files_to_copy(config_, use, quiet, credit);
+  return files ? std::optional(use.files[*files - 1].number) : std::nullopt;
+}
+
 // Copies the live data of the oldest files to new files, trimming it on the way. Sparse entries in
 // other files are trimmed too.
-void SpaceReclaimer::copy(const SpaceUse& use, std::size_t files) {
+void SpaceReclaimer::copy(std::uint64_t last_file) {
   filter_.prepare();
   std::map<raft::GroupId, Trimming> trimmings;
   double wanted = 0;
@@ -309,21 +361,22 @@ void SpaceReclaimer::copy(const SpaceUse& use, std::size_t files) {
     std::shared_ptr<RecordTrimmer> trimmer = reader ? make_trimmer_(group, *reader) : nullptr;
     if (!trimmer) continue;
     const raft::Index end = std::min(log_start(database_, group), reader->meta().index.next());
-    wanted += weigh(*trimmer, *reader, end).wanted;
+    wanted += weigh(*trimmer, {database_, group}, end).wanted;
     trimmings[group] = {std::move(trimmer), end};
   }
-  // Move all keys to the last level first. Otherwise each level's compaction would copy the blobs
-  // again.
+  // A small store's keys move to the last level first. Otherwise each level's compaction would copy
+  // the blobs again. In a large store, the new files are not among the oldest.
   rocksdb::CompactRangeOptions options;
   options.canceled = &stop_;
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kSkip;
-  database_.db().CompactRange(options, database_.log(), nullptr, nullptr);
+  if (listing_.sum().key_bytes <= config_.step_key_bytes)
+    database_.db().CompactRange(options, database_.log(), nullptr, nullptr);
   if (stop_) return;
   filter_.start(std::move(trimmings));
   wanted_ = static_cast<std::uint64_t>(wanted);
-  const bool done = copy_files(std::min(files, use.files.size()));
+  const bool done = copy_files(last_file);
   filter_.stop();
-  copied_ += new_files();
+  listing_.renew();
   if (!done) return;
   trimmable_ = 0;
   surveys_.clear();  // those made during the copy are out of date
@@ -332,21 +385,13 @@ void SpaceReclaimer::copy(const SpaceUse& use, std::size_t files) {
 // Compacts on a second thread while this one keeps surveying, so that an outdated copy can be
 // cancelled. Otherwise messages that are settled while gigabytes are copied would be copied
 // needlessly, and their space would be freed only afterwards.
-bool SpaceReclaimer::copy_files(std::size_t files) {
-  rocksdb::CompactRangeOptions options;
-  rocksdb::ColumnFamilyMetaData log;
-  database_.db().GetColumnFamilyMetaData(database_.log(), &log);
-  const auto all = static_cast<double>(std::max<std::size_t>(log.blob_files.size(), 1));
+bool SpaceReclaimer::copy_files(std::uint64_t last_file) {
+  const bool trims_all = trimmable_ >= config_.min_gain_bytes;
   std::atomic<bool> canceled = false;
-  options.canceled = &canceled;
-  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-  options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kForce;
-  options.blob_garbage_collection_age_cutoff =
-      std::min(1.0, (static_cast<double>(files) + 0.5) / all);
   bool ended = false;
   rocksdb::Status status;
   std::thread copying([&] {
-    status = database_.db().CompactRange(options, database_.log(), nullptr, nullptr);
+    status = copy_in_steps(last_file, trims_all, canceled);
     std::lock_guard lock(mutex_);
     ended = true;
     wake_.notify_all();
@@ -375,6 +420,25 @@ bool SpaceReclaimer::copy_files(std::size_t files) {
   database_.db().EnableFileDeletions(/*force=*/false);
 #endif
   return false;
+}
+
+// Sweeps between the compactions, so that retention frees space during a long copy.
+rocksdb::Status SpaceReclaimer::copy_in_steps(std::uint64_t last_file, bool trims_all,
+                                              std::atomic<bool>& canceled) {
+  for (CopyProgress progress{0, last_file}; progress.done_through < last_file;) {
+    listing_.renew();
+    const auto step =
+        next_copy_step(config_, listing_.files(), listing_.tables(), progress, trims_all);
+    if (!step) break;
+    const double share = (static_cast<double>(step->files) + 0.5) /
+                         static_cast<double>(listing_.files().files.size());
+    for (const KeyRange& keys : step->ranges) {
+      if (auto status = copy_range(database_, keys, share, canceled); !status.ok()) return status;
+      sweep_if_due(/*quiet=*/false);
+    }
+    progress.done_through = step->last_file;
+  }
+  return rocksdb::Status::OK();
 }
 
 }  // namespace warren::storage

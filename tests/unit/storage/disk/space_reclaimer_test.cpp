@@ -4,11 +4,17 @@
 #include <rocksdb/db.h>
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <random>
 #include <thread>
+#include <utility>
 
+#include "storage/disk/file_listing.h"
 #include "storage/disk/record_filter.h"
+#include "storage/entry_stager.h"
+#include "storage/live_entry_reader.h"
+#include "storage/log_records.h"
 #include "storage/snapshot_store.h"
 #include "tests/unit/storage/fixture.h"
 
@@ -64,6 +70,27 @@ class SpaceReclaimerTest : public testing::Test {
   void append(std::uint64_t first, std::uint64_t last) {
     append_in_memory(first, last);
     EXPECT_TRUE(store.database->db().Flush({}, store.database->log()).ok());
+  }
+  void stage(std::uint64_t first, std::uint64_t last) {
+    std::vector<raft::Entry> entries;
+    for (std::uint64_t i = first; i <= last; ++i)
+      entries.push_back(make_entry(1, i, body(i)));
+    EntryStager(*store.log, group_one, 1).put(Index(first - 1), entries, Index(last));
+    store.committer->flush();
+    EXPECT_TRUE(store.database->db().Flush({}, store.database->log()).ok());
+  }
+  void set_log_option(const std::string& name, std::size_t value) {
+    EXPECT_TRUE(store.database->db()
+                    .SetOptions(store.database->log(), {{name, std::to_string(value)}})
+                    .ok());
+  }
+  // Five files, of which every twentieth entry is left.
+  void append_sparse_files() {
+    for (std::uint64_t first = 1; first <= 401; first += 100)
+      append(first, first + 99);
+    snapshot(500);
+    for (std::uint64_t i = 1; i <= 500; i += 20)
+      erase({{Index(i), Index(i + 18)}});
   }
   // The contiguous log starts after this index.
   void snapshot(std::uint64_t index) {
@@ -163,8 +190,8 @@ TEST_F(SpaceReclaimerTest, GivesBackWhatAStalledReaderKeptOnceThatIsGone) {
 TEST_F(SpaceReclaimerTest, AReaderThatStallsBetweenEntriesKeepsNothing) {
   append(1, 100);
   snapshot(100);
-  const auto reader = SnapshotReader::open(*store.database, group_one);
-  ASSERT_EQ(reader->next_entries(Index(), 1).size(), 1u);
+  LiveEntryReader reader(*store.database, *store.pool, group_one);
+  ASSERT_EQ(reader.read({{Index(1), Index(100)}}, Index(), 1).entries.size(), 1u);
   erase({{Index(1), Index(100)}});
   keeper()->look();
   EXPECT_TRUE(shrinks_below(100'000));
@@ -181,14 +208,13 @@ TEST_F(SpaceReclaimerTest, GivesBackTheWriteAheadLogOfWhatDiedInMemory) {
 }
 
 TEST_F(SpaceReclaimerTest, GivesBackASnapshotThatBrokeOff) {
-  {
-    SnapshotInstall install(*store.log, group_one, Index());
-    for (std::uint64_t i = 1; i <= 400; ++i)
-      install.put_entry(make_entry(1, i, body(i)));
-    store.committer->flush();
-    ASSERT_TRUE(store.database->db().Flush({}, store.database->log()).ok());
-    ASSERT_GT(file_bytes(), 100 * entry_bytes);
-  }
+  EntryStager stager(*store.log, group_one, 7);
+  for (std::uint64_t i = 1; i <= 400; ++i)
+    stager.put(Index(), std::vector{make_entry(1, i, body(i))}, Index(i));
+  store.committer->flush();
+  ASSERT_TRUE(store.database->db().Flush({}, store.database->log()).ok());
+  ASSERT_GT(file_bytes(), 100 * entry_bytes);
+  store.log->discard_staged(group_one);
   store.committer->flush();
   keeper()->look();
   EXPECT_TRUE(shrinks_below(100'000));
@@ -218,6 +244,112 @@ TEST_F(SpaceReclaimerTest, TrimsWhatLiesBelowTheLogAlone) {
   EXPECT_EQ(stored(70), body(70).substr(0, entry_bytes / 10));
   EXPECT_EQ(stored(101), body(101)) << "a follower may ask for it";
   EXPECT_TRUE(shrinks_below(62 * entry_bytes));
+}
+
+TEST_F(SpaceReclaimerTest, KeepsStagedEntriesWholeDuringACopy) {
+  append(1, 100);
+  snapshot(100);
+  stage(101, 110);
+  keeper(true)->look();
+  ASSERT_EQ(stored(70).size(), entry_bytes / 10);
+  const ReadEntry staged = read_record(
+      *store.database, {group_one, Index(105), store.log->staged(group_one)->generation});
+  ASSERT_TRUE(staged.entry);
+  EXPECT_EQ(staged.entry->bytes(), body(105));
+}
+
+// Has 128 entries, each of which has lost nine tenths. It calls `on_entry` for those of a copy.
+class AllSparse final : public RecordTrimmer {
+ public:
+  explicit AllSparse(std::function<void(Index)> on_entry) : on_entry_(std::move(on_entry)) {}
+
+  std::size_t size() const override { return 128; }
+  std::vector<Index> sample(std::size_t, Index end) const override {
+    std::vector<Index> found;
+    for (std::uint64_t i = 1; i <= size() && Index(i) < end; i += 2)
+      found.emplace_back(i);
+    return found;
+  }
+  std::size_t weigh(Index, std::string_view data) override { return data.size() / 10; }
+  bool may_be_sparse(Index index) const override {
+    on_entry_(index);
+    return false;
+  }
+  std::optional<std::string> trim(Index, std::string_view) const override { return std::nullopt; }
+
+ private:
+  const std::function<void(Index)> on_entry_;
+};
+
+TEST_F(SpaceReclaimerTest, DoesNotCopyForWhatALongKeptLogCannotLose) {
+  append(1, 128);
+  const auto copied_with_log_after = [&](std::uint64_t index) {
+    snapshot(index);
+    const MakeTrimmer make = [](raft::GroupId, SnapshotReader&) {
+      return std::make_unique<AllSparse>([](Index) {});
+    };
+    SpaceReclaimer(*store.database, make, small, std::chrono::hours(1)).look();
+    return file_counts(*store.database).copied_bytes.load();
+  };
+  EXPECT_EQ(copied_with_log_after(4), 0u);
+  EXPECT_GT(copied_with_log_after(128), 0u);
+}
+
+TEST_F(SpaceReclaimerTest, SweepsBetweenTheStepsOfACopy) {
+  append_sparse_files();
+  append(501, 600);
+  snapshot(600);
+  SpacePlanConfig config = small;
+  config.step_bytes = 6 * entry_bytes;  // what is left in one file
+  const RecordFilter& filter = *RecordFilter::of(*store.database);
+  std::vector<std::uint64_t> unswept;  // at the start of each compaction
+  const auto on_entry = [&](Index index) {
+    if (index != Index(20)) return;
+    if (unswept.empty()) erase({{Index(501), Index(600)}});
+    unswept.push_back(filter.deleted());
+  };
+  const MakeTrimmer make = [&](raft::GroupId, SnapshotReader&) {
+    return std::make_unique<AllSparse>(on_entry);
+  };
+  SpaceReclaimer(*store.database, make, config, std::chrono::hours(1)).look();
+  ASSERT_GE(unswept.size(), 5u);
+  EXPECT_EQ(unswept.front(), 100u);
+  EXPECT_EQ(unswept.back(), 0u);
+  EXPECT_TRUE(shrinks_below(30 * entry_bytes + 100'000));
+}
+
+TEST_F(SpaceReclaimerTest, CopiesTableByTableWhenThereAreManyKeys) {
+  set_log_option("target_file_size_base", 1);
+  append_sparse_files();
+  SpacePlanConfig config = small;
+  config.step_bytes = 6 * entry_bytes;
+  config.step_key_bytes = 0;
+  const MakeTrimmer none = [](raft::GroupId, SnapshotReader&) { return nullptr; };
+  SpaceReclaimer(*store.database, none, config, std::chrono::hours(1)).look();
+  EXPECT_TRUE(shrinks_below(30 * entry_bytes + 100'000));
+  EXPECT_LT(file_counts(*store.database).copied_bytes, 2 * 25 * entry_bytes);
+  for (std::uint64_t i = 20; i <= 500; i += 20)
+    EXPECT_EQ(stored(i), body(i));
+}
+
+TEST_F(SpaceReclaimerTest, ListsManyFilesOnlyWhenAShareOfThemHasChanged) {
+  set_log_option("blob_file_size", 1);  // each entry gets a file
+  append(1, 640);
+  snapshot(640);
+  const FileCounts& counts = file_counts(*store.database);
+  auto keeps = keeper();
+  for (int look = 0; look < 10; ++look)
+    keeps->look();
+  EXPECT_EQ(counts.listings, 1u) << "while nothing changes";
+  for (std::uint64_t index = 641; index <= 670; ++index) {
+    append(index, index);
+    keeps->look();
+  }
+  EXPECT_GE(counts.listings, 3u);
+  EXPECT_LE(counts.listings, 6u) << "for 30 flushes and their compactions";
+  erase({{Index(1), Index(600)}});
+  keeps->look();
+  EXPECT_TRUE(shrinks_below(70 * entry_bytes + 100'000));
 }
 
 // Has 64 entries, of which those below `first_whole` have lost half of their bytes.
