@@ -3,11 +3,10 @@
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
-#include <utility>
+#include <vector>
 
 #include "storage/integrity/damage_reports.h"
 
@@ -15,13 +14,12 @@ namespace warren::storage {
 
 namespace {
 
-std::vector<std::string> live_table_paths(const Database& database) {
+std::map<std::uint64_t, std::string> live_table_paths(const Database& database) {
   std::vector<rocksdb::LiveFileMetaData> tables;
   database.db().GetLiveFilesMetaData(&tables);
-  std::vector<std::string> paths;
-  paths.reserve(tables.size());
+  std::map<std::uint64_t, std::string> paths;
   for (const rocksdb::LiveFileMetaData& table : tables)
-    paths.push_back(database.directory() + table.name);
+    paths.emplace(table.file_number, database.directory() + table.name);
   return paths;
 }
 
@@ -35,17 +33,18 @@ bool shows_damage(const rocksdb::Status& status) {
 
 std::optional<std::uint64_t> TableScrub::verify_next(Database& database) {
   if (!paths_) paths_ = live_table_paths(database);
-  if (paths_->empty()) {
-    paths_.reset();
+  const auto next = paths_->upper_bound(verified_);
+  if (next == paths_->end()) {
+    *this = {};
     return std::nullopt;
   }
-  const std::string path = std::move(paths_->back());
-  paths_->pop_back();
+  const auto& [number, path] = *next;
+  verified_ = number;
   // The tables of all column families have the same format, so any family's options will do.
   const rocksdb::Status status =
       rocksdb::VerifySstFileChecksum(database.db().GetOptions(database.state()), {}, path);
   // A compaction may have deleted it since the pass began.
-  if (shows_damage(status) && std::ranges::count(live_table_paths(database), path) > 0)
+  if (shows_damage(status) && live_table_paths(database).contains(number))
     report_damage(database, {{}, {}, path + ": " + status.ToString()});
   std::error_code missing;
   const std::uint64_t bytes = std::filesystem::file_size(path, missing);

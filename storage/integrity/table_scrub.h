@@ -4,11 +4,12 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "storage/database.h"
+#include "storage/integrity/scrub_position.h"
 
 namespace warren::storage {
 
@@ -17,9 +18,12 @@ class TableScrub {
   // Verifies one table and returns its size. Returns nullopt if the pass is complete; the next call
   // starts another.
   std::optional<std::uint64_t> verify_next(Database& database);
+  ScrubPosition position() const { return {.table = verified_}; }
+  void resume(const ScrubPosition& position) { verified_ = position.table; }  // before a pass
 
  private:
-  std::optional<std::vector<std::string>> paths_;  // left in this pass
+  std::optional<std::map<std::uint64_t, std::string>> paths_;  // of this pass, by table number
+  std::uint64_t verified_ = 0;
 };
 
 }  // namespace warren::storage

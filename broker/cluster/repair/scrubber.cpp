@@ -1,23 +1,19 @@
 #include "broker/cluster/repair/scrubber.h"
 
-#include <algorithm>
+#include <chrono>
+#include <cstddef>
 #include <utility>
+
+#include "broker/cluster/repair/scrub_pace.h"
 
 namespace warren::cluster {
 
 namespace {
 
-// At most 8 MiB per second, and a tenth of that on average. The entry that follows a piece is read
-// twice, so a piece holds several large entries.
+// The entry that follows a piece is read twice, so a piece holds several large entries.
 constexpr std::size_t piece_bytes = 2u << 20;
-constexpr Milliseconds piece_pause{250};
-constexpr int pause_per_pass_time = 9;
-constexpr std::chrono::seconds least_pause{60};
 constexpr std::chrono::seconds first_pause{5};
-
-Milliseconds pause_after_reading(std::uint64_t bytes) {
-  return Milliseconds(static_cast<std::uint64_t>(piece_pause.count()) * bytes / piece_bytes + 1);
-}
+constexpr std::chrono::seconds scrub_save_interval{5};
 
 }  // namespace
 
@@ -31,31 +27,31 @@ void Scrubber::hurry() {
 
 void Scrubber::begin_pass() {
   may_hurry_ = false;
-  pass_began_ = reactor_.now();
-  verify_table();
-}
-
-// A table is read in one go, so the pause after it is proportional to its size.
-void Scrubber::verify_table() {
-  pool_.submit([this](storage::Database& database) {
-    reactor_.post([this, bytes = tables_.verify_next(database)] {
-      if (!bytes) return read_piece();
-      timer_.start(pause_after_reading(*bytes + piece_bytes / 4), [this] { verify_table(); });
-    });
-  });
+  pass_began_ = saved_at_ = reactor_.now();
+  read_piece();
 }
 
 void Scrubber::read_piece() {
-  pool_.submit([this](storage::Database& database) {
-    const bool complete = scrub_.read_piece(database, piece_bytes);
-    // A piece ends with a whole entry, which can be larger than the piece.
-    reactor_.post([this, complete, bytes = std::max(scrub_.read_bytes(), piece_bytes)] {
-      if (!complete) return timer_.start(pause_after_reading(bytes), [this] { read_piece(); });
-      may_hurry_ = true;
-      const BootTime pause = (reactor_.now() - pass_began_) * pause_per_pass_time;
-      timer_.start(std::max<BootTime>(pause, least_pause), [this] { begin_pass(); });
+  const BootTime began = reactor_.now();
+  const bool saves = began - saved_at_ >= scrub_save_interval;
+  if (saves) saved_at_ = began;
+  pool_.submit_background([this, began, saves](storage::Database& database) {
+    if (saves) scrub_.save(database);
+    reactor_.post([this, began, piece = scrub_.read_piece(database, piece_bytes)] {
+      on_piece(piece, std::chrono::duration_cast<Milliseconds>(reactor_.now() - began));
     });
   });
+}
+
+void Scrubber::on_piece(const storage::StoreScrub::Piece& piece, Milliseconds took) {
+  if (!piece.ends_pass)
+    return timer_.start(scrub_pause(piece.stored_bytes, piece.bytes, took),
+                        [this] { read_piece(); });
+  // What precedes the saved position may have been damaged while the node was down.
+  if (piece.was_resumed) return begin_pass();
+  may_hurry_ = true;
+  timer_.start(scrub_rest(std::chrono::duration_cast<Milliseconds>(reactor_.now() - pass_began_)),
+               [this] { begin_pass(); });
 }
 
 }  // namespace warren::cluster

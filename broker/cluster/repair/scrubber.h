@@ -1,11 +1,10 @@
 // Scrubber: repeatedly verifies all tables and entries on the store's reader threads, at a low
-// rate, so that damage is found while good copies still exist. Owned by StoreRepair; on one
-// reactor.
+// rate (scrub_pace.h), so that damage is found while good copies still exist. It continues a pass
+// that a restart has interrupted. Owned by StoreRepair; on one reactor.
 #pragma once
 
 #include "broker/runtime/timer.h"
-#include "storage/integrity/log_scrub.h"
-#include "storage/integrity/table_scrub.h"
+#include "storage/integrity/store_scrub.h"
 #include "storage/read_pool.h"
 
 namespace warren::cluster {
@@ -21,16 +20,15 @@ class Scrubber {
 
  private:
   void begin_pass();
-  void verify_table();
   void read_piece();
+  void on_piece(const storage::StoreScrub::Piece& piece, Milliseconds took);
 
   runtime::Scheduler& reactor_;
   storage::ReadPool& pool_;
-  // These two are used by one job of the pool at a time.
-  storage::TableScrub tables_;
-  storage::LogScrub scrub_;
+  storage::StoreScrub scrub_;  // used by one job of the pool at a time
   runtime::Timer timer_;
   BootTime pass_began_{};
+  BootTime saved_at_{};
   bool may_hurry_ = false;
 };
 

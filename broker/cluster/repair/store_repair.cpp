@@ -1,6 +1,7 @@
 #include "broker/cluster/repair/store_repair.h"
 
 #include <future>
+#include <string>
 #include <utility>
 
 #include "broker/peers/failure_queries.h"
@@ -43,7 +44,8 @@ StoreRepair::StoreRepair(const Parts& parts)
                                                      parts.node_status,
                                                      storage::damage_counts(database_)));
     audits_.push_back(std::make_unique<EntryAudit>(
-        lanes_.at(i), parts.stores[i]->group_log(),
+        lanes_.at(i), parts.stores[i]->group_log(), parts.read_pool,
+        database_.directory() + "/warren-audit-" + std::to_string(i),
         [this](const storage::Damage& damage) { storage::report_damage(database_, damage); }));
   }
   for (const auto& store : parts.stores)

@@ -48,10 +48,10 @@ def consume(node, queue, count=COUNT):
             assert next(deliveries)[2] == body(queue, number)
 
 
-def use_stream(node, *arguments, rows=STREAM_ROWS):
+def use_stream(node, *arguments, rows=STREAM_ROWS, size=8):
     command = (BUILD / "broker/warren-perf", "--uri", f"amqp://{node.host}:{node.port}/", "--json",
-               "--queue", "stream", "--queue-type", "stream", "--keep", "--size", 8, "--messages",
-               rows, *arguments)
+               "--queue", "stream", "--queue-type", "stream", "--keep", "--size", size,
+               "--messages", rows, *arguments)
     return json.loads(subprocess.check_output(list(map(str, command)), timeout=timing.HANG_S))
 
 
@@ -164,6 +164,28 @@ def test_the_scrub_replaces_a_lost_file_while_the_others_have_it(nodes):
     assert str(file) in three.log()
     lead(three, "q")
     consume(two, "q")
+
+
+def test_the_scrub_and_the_audit_continue_after_a_kill(fleet):
+    node = fleet.start(1, *SETTINGS, "warren.queue_groups = 1", founders=1)[0]
+    publish(node, "early")
+    write_files(node)
+    use_stream(node, "--consumers", 0, "--confirm", 100, rows=3000, size=SIZE)
+    publish(node, "late")
+
+    def have_passed_the_first_entries():
+        files = [node.data / "store/warren-scrub", *node.data.glob("store/warren-audit-?")]
+        positions = [file.read_text().split() for file in files if file.exists()]
+        return sum(group == "1" and int(index) > 15 for _, group, index, _ in positions) == 2
+
+    write_files(node)
+    wait_until(have_passed_the_first_entries, what="both positions to be saved")
+    node.kill()
+    # The space reclaimer would find damage in the first entry, which is one of its samples.
+    early, late = flip(node, "early", 10), flip(node, "late", 0)
+    node.start()
+    node.says(str(early))
+    assert str(late) in node.log().partition(str(early))[0]
 
 
 def test_entries_behind_a_damaged_table_are_repaired_and_reach_a_new_replica(fleet):

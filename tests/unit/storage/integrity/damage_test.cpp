@@ -8,10 +8,14 @@
 #include <iterator>
 #include <set>
 #include <utility>
+#include <vector>
 
+#include "storage/entry_stager.h"
 #include "storage/integrity/damage_reports.h"
 #include "storage/integrity/log_scrub.h"
+#include "storage/integrity/store_scrub.h"
 #include "storage/integrity/table_scrub.h"
+#include "storage/live_entry_reader.h"
 #include "storage/snapshot_store.h"
 #include "tests/unit/storage/fixture.h"
 
@@ -87,6 +91,21 @@ class DamageTest : public testing::Test {
     for (TableScrub scrub; scrub.verify_next(*store->database);) {
     }
   }
+  // Returns the last piece.
+  StoreScrub::Piece finish_pass(StoreScrub& pass) {
+    for (;;)
+      if (const auto piece = pass.read_piece(*store->database, 1); piece.ends_pass) return piece;
+  }
+  // Reads single entries until the scrub has passed `index` of group_one, and restarts the store.
+  void interrupt_scrub_after(std::uint64_t index) {
+    flip(index);
+    StoreScrub pass;
+    while (!reported.contains(index))
+      ASSERT_FALSE(pass.read_piece(*store->database, 1).ends_pass);
+    pass.save(*store->database);
+    reported.clear();
+    open();
+  }
   const DamageCounts& counts() const { return damage_counts(*store->database); }
 
   TempDir dir;
@@ -154,14 +173,14 @@ TEST_F(DamageTest, ASnapshotIsNotSentWithoutADamagedEntry) {
   snapshot(6);
   flip(4);
   flip(7);
-  auto reader = SnapshotReader::open(*store->database, group_one);
-  reader->next_entries(Index(), 1u << 20);
-  EXPECT_THAT(reader->error(), HasSubstr(file(".blob")));
+  LiveEntryReader reader(*store->database, *store->pool, group_one);
+  const IndexRuns wanted{{Index(1), Index(6)}};
+  EXPECT_THAT(reader.read(wanted, Index(), 1u << 20).error, HasSubstr(file(".blob")));
   EXPECT_EQ(reported, Indexes{4});
   rewrite(4);
-  reader = SnapshotReader::open(*store->database, group_one);
-  EXPECT_EQ(reader->next_entries(Index(), 1u << 20).size(), 6u);
-  EXPECT_EQ(reader->error(), "");
+  const auto batch = reader.read(wanted, Index(), 1u << 20);
+  EXPECT_EQ(batch.entries.size(), 6u);
+  EXPECT_EQ(batch.error, "");
 }
 
 TEST_F(DamageTest, TheScrubReadsInPiecesAndFindsEveryDamagedEntry) {
@@ -174,6 +193,66 @@ TEST_F(DamageTest, TheScrubReadsInPiecesAndFindsEveryDamagedEntry) {
   scrub();
   EXPECT_EQ(reported, (Indexes{1, 5, 6, 10}));
   EXPECT_THAT(text, HasSubstr(file(".blob")));
+}
+
+TEST_F(DamageTest, TheScrubContinuesAfterARestartWhereItStopped) {
+  interrupt_scrub_after(5);
+  flip(6);
+  flip(8, second_group);
+  StoreScrub pass;
+  EXPECT_TRUE(finish_pass(pass).was_resumed);
+  EXPECT_EQ(reported, Indexes{6});
+  EXPECT_FALSE(std::filesystem::exists(dir.path() + "/warren-scrub"));
+  EXPECT_FALSE(finish_pass(pass).was_resumed);
+  EXPECT_EQ(reported, (Indexes{5, 6, 8}));
+}
+
+TEST_F(DamageTest, TheScrubContinuesAfterTheLastTableThatItVerified) {
+  rewrite(1);
+  ASSERT_TRUE(store->database->db().Flush({}, store->database->log()).ok());
+  scrub_tables();
+  const std::uint64_t both = counts().scrubbed_bytes;
+  StoreScrub interrupted, resumed;
+  interrupted.read_piece(*store->database, 1);
+  interrupted.save(*store->database);
+  resumed.read_piece(*store->database, 1);
+  EXPECT_EQ(counts().scrubbed_bytes, 2 * both);
+}
+
+TEST_F(DamageTest, TheScrubBeginsAgainIfItsPositionIsDamaged) {
+  interrupt_scrub_after(5);
+  std::fstream(dir.path() + "/warren-scrub", std::ios::in | std::ios::out).put('1');
+  StoreScrub pass;
+  EXPECT_FALSE(finish_pass(pass).was_resumed);
+  EXPECT_EQ(reported, Indexes{5});
+}
+
+TEST_F(DamageTest, TheScrubContinuesWithTheNextGroupIfItsOwnIsGone) {
+  write_scrub_position(dir.path() + "/warren-scrub",
+                       ScrubPosition{0, second_group.next(), Index(9)});
+  flip(1, second_group);
+  StoreScrub pass;
+  finish_pass(pass);
+  EXPECT_EQ(reported, Indexes{1});
+}
+
+TEST_F(DamageTest, APassEndsAlthoughAGroupGrowsFasterThanItIsRead) {
+  LogScrub pass;
+  for (std::uint64_t index = 11; !pass.read_piece(*store->database, 1); index += 2) {
+    ASSERT_LT(index, 100u);
+    store->write({{second_group, std::nullopt, {entry(index), entry(index + 1)}}});
+    store->wait_written();
+  }
+}
+
+TEST_F(DamageTest, TheScrubReadsStagedEntries) {
+  scrub();
+  const std::uint64_t pass = counts().scrubbed_bytes;
+  EntryStager(*store->log, group_one, 1).put(Index(10), std::vector{entry(50)}, Index(50));
+  store->committer->flush();
+  scrub();
+  EXPECT_GT(counts().scrubbed_bytes, 2 * pass + 2000);
+  EXPECT_EQ(reported, Indexes{});
 }
 
 TEST_F(DamageTest, TheScrubSkipsWhatIsDeleted) {
