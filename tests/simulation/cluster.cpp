@@ -76,7 +76,13 @@ void Cluster::configure() {
   snapshots.log_bytes_min = world.draw(1, 16) << 10;
   snapshots.interval = Milliseconds(world.draw(200, 2'000));
   snapshots.retain_bytes = world.draw(2, 24) << 10;
+  snapshots.retain_bytes_per_message = world.chance(500) ? world.draw(0, 32) : world.draw(0, 4096);
+  snapshots.entries_at_once = world.draw(1, 12);
+  snapshots.follower_patience = Milliseconds(world.draw(100, 5'000));
+  has_released_nodes = world.chance(200);
   raft::Config& raft = config.lanes.groups.raft;
+  // A leader with the default has its whole log in memory until it restarts.
+  if (world.chance(500)) raft.max_cached_bytes = world.draw(1, 16) << 10;
   raft.rest_ticks = 30;
   raft.commit_step = world.seed() % 3 == 0 ? 16 : 1;
   raft.disk_patience_ticks = static_cast<std::uint32_t>(world.draw(110, 500));
@@ -95,6 +101,8 @@ void Cluster::make_store(NodeId node) {
   store->on_remove = [this](raft::GroupId group, raft::MemberId member) {
     members.on_deleted(GroupId(group.value), member);
   };
+  store->count = [this](const char* rare_case) { ++world.tally[rare_case]; };
+  store->lacks_space = [this, node] { return machine(node).short_of_space_until > world.now(); };
   store->want_sync = [this, node, slow = world.chance(300), &disk = *store] {
     bool stalled = world.faulty && stalled_[node] > world.now();
     std::uint64_t us = world.draw(300, stalled ? 60'000 : slow ? 40'000 : 4'000);
@@ -164,6 +172,19 @@ Process* Cluster::leader_of(GroupId group) {
       best = process.get();
     }
   return best;
+}
+
+void Cluster::hand_over(GroupId group) {
+  Process* leader = leader_of(group);
+  if (leader == nullptr) return;
+  const raft::Status status = *leader->status(group);
+  std::vector<raft::MemberId> others = status.configuration.voters;
+  std::erase(others, status.leader);
+  if (others.empty()) return;
+  ++world.tally["handover"];
+  cluster::Lane& lane = leader->lanes().of(group);
+  lane.wake().groups().find(group)->hand_over(others[world.draw(0, others.size() - 1)],
+                                              lane.reactor().now());
 }
 
 void Cluster::start(NodeId node) {

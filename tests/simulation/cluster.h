@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/simulation/catch_up/catch_up_checker.h"
 #include "tests/simulation/checkers/contents_cache.h"
 #include "tests/simulation/checkers/member_checker.h"
 #include "tests/simulation/process.h"
@@ -56,6 +57,7 @@ class Cluster {
   std::uint32_t size() const { return static_cast<std::uint32_t>(machines_.size()); }
   std::vector<NodeId> serving() const;
   Process* leader_of(GroupId group);
+  void hand_over(GroupId group);  // to any other voter, if the group has a leader
 
   // Breaks the streams between two nodes, in both directions, without anybody's crash.
   void reset_streams(NodeId a, NodeId b);
@@ -89,6 +91,7 @@ class Cluster {
   World& world;
   Checkers checkers;
   MemberChecker members{world};
+  CatchUpChecker catch_up{*this};
   ContentsCache contents;
   Users* users = nullptr;
   MoveChecker* moves = nullptr;   // set in a run that moves queues
@@ -108,6 +111,7 @@ class Cluster {
   // Whether later messages of a stream still arrive after a lost one, which gRPC never allows.
   bool streams_have_gaps = true;
   bool checks_entries = true;
+  bool has_released_nodes = false;  // see SimWire::catches_up_as_released()
   // If set, it sees each Raft message that is sent, and returns true to take it off the network.
   std::function<bool(const raft::Message&)> intercept;
   // If set, it sees each replica of a queue group after that has applied entries.

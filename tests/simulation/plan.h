@@ -24,6 +24,7 @@ enum class Fault : std::uint8_t {
   hand_over,
   isolate_beyond_grace,  // the node's consumers lose their messages, but it is not declared dead
   delay_replies,         // to a node that is declared dead meanwhile
+  fill_disk,             // it is short of space for a while, but takes all writes
 };
 
 // A fixed sequence of faults that a storm would rarely produce. It starts in a healthy cluster.
@@ -38,6 +39,7 @@ enum class Scenario : std::uint8_t {
   contested_name,
   forgotten_leader,
   consumer_failover,
+  recovery_during_transfer,
 };
 
 // See FailoverDrills.
@@ -61,6 +63,7 @@ enum class Drill : std::uint8_t {
 struct Plan {
   std::optional<std::uint32_t> nodes;
   std::optional<std::uint32_t> groups;
+  bool caches_little_log = false;  // so a member that was absent needs the disk, or a snapshot
 
   std::vector<QueueKind> queues;  // empty: drawn
   std::optional<std::uint32_t> publishers;

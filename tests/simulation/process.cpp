@@ -174,20 +174,4 @@ const queue_group::QueueState* Process::state(GroupId group) {
   return replica == nullptr ? nullptr : &replica->state();
 }
 
-bool Process::install(GroupId id, raft::MemberId as, const GroupDisk& from, bool finishes,
-                      std::function<void()> durable) {
-  cluster::Lane& lane = lanes().of(id);
-  raft_group::Group* group = lane.wake().groups().find_as(id, as, lane.reactor().now());
-  if (group == nullptr || !group->begin_install(*from.snapshot)) return false;
-  ++cluster_.world.tally["snapshot installed"];
-  const bool keeps_log = from.snapshot->index <= status(id)->applied;
-  if (keeps_log) ++cluster_.world.tally["suspended replica repaired"];
-  store(id).install(raft_group::raft_id(id), from, keeps_log,
-                    [&lane, group, finishes, meta = *from.snapshot, durable = std::move(durable)] {
-                      if (finishes) group->finish_install(meta, lane.reactor().now());
-                      durable();
-                    });
-  return true;
-}
-
 }  // namespace warren::simulation

@@ -34,6 +34,7 @@ struct Machine {
   std::shared_ptr<SimFailures> failures = std::make_shared<SimFailures>();
   bool lost_writes = false;  // its disk has gone back in time, or may have, ever
   BootTime down_since{};
+  BootTime short_of_space_until{};
 };
 
 class Process final : private cluster::LevelStore {
@@ -80,10 +81,7 @@ class Process final : private cluster::LevelStore {
     return lanes().of(group).groups().status(group);
   }
   const queue_group::QueueState* state(GroupId group);
-  // False: the replica does not take that snapshot now. `durable`: it is on the disk. Unless
-  // `finishes`, the replica never learns that, and `durable` must crash the process.
-  bool install(GroupId group, raft::MemberId as, const GroupDisk& from, bool finishes,
-               std::function<void()> durable);
+  bool catches_up_as_released() const { return wire_.catches_up_as_released(); }
 
  private:
   class Sink;

@@ -15,8 +15,8 @@ using Profiles = std::vector<Profile>;
 // A fault that is listed more often is drawn more often.
 std::vector<Fault> mixed_faults() {
   using enum Fault;
-  return {crash,  crash,  crash,  crash_all, isolate,    isolate,       cut_link,     declare_dead,
-          rivals, rivals, rivals, slow_link, stall_disk, reset_streams, reset_streams};
+  return {crash,  crash,  crash,  crash_all, isolate,    isolate,       cut_link,      declare_dead,
+          rivals, rivals, rivals, slow_link, stall_disk, reset_streams, reset_streams, fill_disk};
 }
 
 Profiles fault_profiles() {
@@ -323,6 +323,45 @@ Profiles disk_profiles() {
   };
 }
 
+Profiles catch_up_profiles() {
+  using enum Fault;
+  const Plan stormy{.nodes = 3,
+                    .groups = 1,
+                    .caches_little_log = true,
+                    .queues = {QueueKind::stream, QueueKind::plain},
+                    .publishers = 2,
+                    .storm = 10s,
+                    .faults = {crash, isolate, hand_over, fill_disk},
+                    .load_while_healing = 3s};
+  Plan recovery = stormy;
+  recovery.storm = 0ms;
+  recovery.scenario = Scenario::recovery_during_transfer;
+  return {{"catching_up",
+           stormy,
+           {"old log read ahead",
+            "entries listed in several windows",
+            "listed entry is deleted before it is sent",
+            "follower keeps its own entries",
+            "follower is ahead of the leader's snapshot",
+            "snapshot stream breaks",
+            "leader crashes within a transfer",
+            "follower crashes within a transfer",
+            "crash while a snapshot is loaded",
+            "install cancelled",
+            "transfer resumed",
+            "transfer resumed after a crash",
+            "transfer resumed by another leader",
+            "part overlaps staged entries",
+            "part would leave a gap",
+            "state arrives without its entries",
+            "log replaces staged entries",
+            "log kept while a state is sent",
+            "kept log dropped for lack of space",
+            "snapshot from 0.5.0",
+            "snapshot for 0.5.0"}},
+          {"recovery_during_transfer", recovery, {"staged entries meet a forced recovery"}}};
+}
+
 Profiles membership_profiles() {
   using enum QueueKind;
   return {
@@ -516,9 +555,10 @@ const std::vector<Profile>& profiles() {
     Profiles joined;
     for (const Profiles& part :
          {fault_profiles(), queue_profiles(), consumer_profiles(), order_profiles(),
-          transaction_profiles(), mqtt_profiles(), disk_profiles(), membership_profiles(),
-          move_profiles(), log_profiles(), compaction_profiles(), group_profiles(),
-          kafka_transaction_profiles(), consumer_group_profiles(), drill_profiles()})
+          transaction_profiles(), mqtt_profiles(), disk_profiles(), catch_up_profiles(),
+          membership_profiles(), move_profiles(), log_profiles(), compaction_profiles(),
+          group_profiles(), kafka_transaction_profiles(), consumer_group_profiles(),
+          drill_profiles()})
       joined.insert(joined.end(), part.begin(), part.end());
     return joined;
   }();

@@ -42,6 +42,7 @@ class Run {
     // The small limit makes a busy disk count as stalled, and its leaders leave without a handover.
     if (plan.calm)
       cluster_.config.lanes.groups.raft.max_unsynced_bytes = raft::Config().max_unsynced_bytes;
+    if (plan.caches_little_log) cluster_.config.lanes.groups.raft.max_cached_bytes = 1024;
     cluster_.stream_loss_per_mille = plan.stream_loss_per_mille;
     // A delivery that falls into a gap is requeued only when the stream ends, behind later ones.
     // The MQTT subscribers check a strict order, which relies on the transport's. That is the true
@@ -191,6 +192,9 @@ class Run {
       case Scenario::consumer_failover:
         consumer_clients_.play_failover();
         break;
+      case Scenario::recovery_during_transfer:
+        operator_.recover_during_transfer();
+        break;
     }
     heal();
   }
@@ -261,11 +265,14 @@ class Run {
       case Fault::reset_streams:
         return reset_one();
       case Fault::hand_over:
-        return hand_over();
+        return cluster_.hand_over(
+            GroupId(static_cast<std::uint32_t>(world_.draw(1, cluster_.groups))));
       case Fault::isolate_beyond_grace:
         return isolate_beyond_grace();
       case Fault::delay_replies:
         return delay_replies();
+      case Fault::fill_disk:
+        return fill_disk();
     }
   }
 
@@ -351,18 +358,9 @@ class Run {
     ++world_.tally["stream reset"];
     cluster_.reset_streams(a, b);
   }
-  void hand_over() {
-    const GroupId group(static_cast<std::uint32_t>(world_.draw(1, cluster_.groups)));
-    Process* leader = cluster_.leader_of(group);
-    if (leader == nullptr) return;
-    const raft::Status status = *leader->status(group);
-    std::vector<raft::MemberId> others = status.configuration.voters;
-    std::erase(others, status.leader);
-    if (others.empty()) return;
-    ++world_.tally["handover"];
-    cluster::Lane& lane = leader->lanes().of(group);
-    lane.wake().groups().find(group)->hand_over(others[world_.draw(0, others.size() - 1)],
-                                                lane.reactor().now());
+  void fill_disk() {
+    cluster_.machine(any()).short_of_space_until =
+        world_.now() + Milliseconds(world_.draw(100, 4'000));
   }
   // No other fault starts meanwhile.
   void isolate_beyond_grace() {
@@ -493,7 +491,8 @@ class Run {
           cluster_.checkers.check_ledger(*record);
     for (std::uint32_t g = 1; g <= cluster_.groups; ++g)
       compare(GroupId(g));
-    for (int i = 0; i < 20 && !kept_in_store().empty(); ++i)
+    // A resting lane may delete as few as three entries a second.
+    for (int i = 0; i < 1'200 && !world_.failed() && !kept_in_store().empty(); ++i)
       world_.run_until(world_.now() + 500ms);
     if (std::string what = kept_in_store(); !what.empty()) world_.violation(what);
   }
@@ -510,7 +509,7 @@ class Run {
                 return fmt::format(
                     "node {} group {}: entry {} is kept below the log, which starts at {}", node,
                     group.value, entry->first.value, disk.first.value);
-    return "";
+    return cluster_.catch_up.leftover();
   }
   bool is_named(NodeId node, GroupId group, EntryIndex entry) {
     const auto* state = cluster_.process(node)->state(group);

@@ -5,9 +5,12 @@
 namespace warren::simulation {
 namespace {
 
+constexpr std::uint64_t cached_entries = 8, entries_read_ahead = 16;
+
 void apply_write(GroupDisk& disk, const raft::GroupWrite& write) {
   if (write.hard_state) disk.hard_state = *write.hard_state;
   if (write.entries.empty()) return;
+  disk.staged.reset();
   disk.entries.erase(disk.entries.lower_bound(write.entries.front().index), disk.entries.end());
   for (const raft::Entry& entry : write.entries)
     disk.entries[entry.index] = entry;
@@ -36,14 +39,26 @@ bool SimStore::crash() {
   bool lost = !queue_.empty();
   queue_.clear();
   held_reads_.clear();
-  visible_ = durable_;
+  read_ahead_.clear();
+  reopen();
   return lost;
 }
 
+void SimStore::reopen() {
+  for (auto& [group, replica] : durable_)
+    if (replica.staged && (!replica.staged->cluster_id || replica.abstain)) replica.staged.reset();
+  visible_ = durable_;
+}
+
+void SimStore::put_back(const Disk& copy) {
+  durable_ = copy;
+  reopen();
+}
+
 void SimStore::make_replicas_abstain() {
-  for (Disk* disk : {&visible_, &durable_})
-    for (auto& [group, replica] : *disk)
-      replica.abstain = true;
+  for (auto& [group, replica] : durable_)
+    replica.abstain = true;
+  reopen();
 }
 
 std::vector<raft::StoredGroup> SimStore::stored() const {
@@ -68,6 +83,7 @@ void SimStore::create(raft::GroupId group, raft::MemberId self, bool abstain) {
 }
 
 void SimStore::set_abstain(raft::GroupId group) {
+  if (!visible_[group].abstain) discard_staged(group);
   enqueue([group](Disk& disk) { disk[group].abstain = true; }, nullptr);
 }
 
@@ -85,8 +101,13 @@ void SimStore::keep_time(raft::GroupId group, const raft_group::KeptTime& time) 
 }
 
 void SimStore::compact(raft::GroupId group, raft::Index first) {
-  enqueue([group, first](Disk& disk) { disk[group].first = std::max(disk[group].first, first); },
-          nullptr);
+  if (first <= visible_[group].first) return;
+  enqueue(
+      [group, first, previous = term(group, first.previous()).value()](Disk& disk) {
+        disk[group].first = first;
+        disk[group].previous = previous;
+      },
+      nullptr);
 }
 
 void SimStore::delete_entries(raft::GroupId group,
@@ -107,7 +128,7 @@ void SimStore::delete_entries(raft::GroupId group,
 
 void SimStore::read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
                             raft_group::EntryReader reader) {
-  auto job = [this, group, indexes = std::move(indexes), reader = std::move(reader)] {
+  read_later([this, group, indexes = std::move(indexes), reader = std::move(reader)] {
     if (!visible_.contains(group)) return;
     std::vector<storage::ReadEntry> read;
     const auto& entries = visible_[group].entries;
@@ -117,7 +138,28 @@ void SimStore::read_entries(raft::GroupId group, std::vector<raft::Index> indexe
       read.push_back({index, at == entries.end() ? std::nullopt : std::optional(at->second)});
     }
     reader(std::move(read))();
+  });
+}
+
+bool SimStore::prefetch(raft::GroupId group, raft::Index first) {
+  const GroupDisk& disk = visible_[group];
+  if (first < disk.first || !disk.entries.contains(first.next(cached_entries))) return true;
+  if (const auto asked = read_ahead_.find({group, first}); asked != read_ahead_.end())
+    return asked->second;
+  const auto mark = [this, group, first](bool is_read) {
+    for (std::uint64_t offset = 0; offset < entries_read_ahead; ++offset)
+      read_ahead_[{group, first.next(offset)}] |= is_read;
   };
+  mark(false);
+  count("old log read ahead");
+  read_later([this, group, mark] {
+    mark(true);
+    on_prefetched(group);
+  });
+  return false;
+}
+
+void SimStore::read_later(std::function<void()> job) {
   if (read_age_)
     held_reads_.emplace_back(std::move(job));
   else
@@ -170,21 +212,50 @@ std::set<std::string> SimStore::part_keys(raft::GroupId group) {
   return keys;
 }
 
-void SimStore::install(raft::GroupId group, const GroupDisk& from, bool keeps_log,
+std::optional<raft_group::StagedEntries> SimStore::staged(raft::GroupId group) const {
+  return visible_.at(group).staged.transform([](const StagedOnDisk& staged) {
+    return raft_group::StagedEntries{staged.through, staged.cluster_id};
+  });
+}
+
+void SimStore::discard_staged(raft::GroupId group) {
+  if (!visible_.contains(group) || !staged(group)) return;
+  enqueue([group](Disk& disk) { disk[group].staged.reset(); }, nullptr);
+}
+
+void SimStore::stage(raft::GroupId group, const raft_group::StagedEntries& reach,
+                     raft::Index applied, const std::vector<raft::Entry>& entries, BootTime now) {
+  const auto before = staged(group);
+  if (reach.through <= (before ? before->through : applied)) return;
+  enqueue(
+      [=](Disk& disk) {
+        std::optional<StagedOnDisk>& here = disk[group].staged;
+        if (!here) here = {.after = applied, .through = applied, .cluster_id = reach.cluster_id};
+        for (const raft::Entry& entry : entries)
+          if (entry.index > here->through) here->entries[entry.index] = entry;
+        here->reached[now] = here->through = reach.through;
+      },
+      nullptr);
+}
+
+void SimStore::install(raft::GroupId group, const raft::SnapshotMeta& meta,
+                       const std::map<std::string, std::string>& parts, raft::Index applied,
                        std::function<void()> done) {
   enqueue(
-      [group, from, keeps_log](Disk& disk) {
+      [=](Disk& disk) {
         GroupDisk& here = disk[group];
-        here.snapshot = from.snapshot;
-        here.parts = from.parts;
-        if (keeps_log) return;
-        here.entries = from.entries;
-        here.entries.erase(here.entries.upper_bound(from.snapshot->index), here.entries.end());
-        here.installed = from.snapshot->index;
+        here.snapshot = meta;
+        here.parts = parts;
+        if (meta.index <= applied) return;
+        StagedOnDisk staged = std::exchange(here.staged, {}).value_or(StagedOnDisk{applied});
+        here.entries.erase(here.entries.upper_bound(staged.after), here.entries.end());
+        here.entries.merge(staged.entries);
+        here.installed = meta.index;
         here.brought.clear();
         for (const auto& [index, entry] : here.entries)
           here.brought.insert(index);
-        here.first = from.snapshot->index.next();
+        here.first = meta.index.next();
+        here.previous = meta.term;
       },
       [this, done = std::move(done)] { later(done); });
 }
@@ -200,6 +271,7 @@ void SimStore::write(std::uint64_t number, std::vector<raft::GroupWrite> writes)
   for (const raft::GroupWrite& write : writes)
     for (const raft::Entry& entry : write.entries) {
       bool first = &entry == &write.entries.front();
+      if (first && staged(write.group)) count("log replaces staged entries");
       auto previous =
           first ? term(write.group, entry.index.previous()) : std::optional((&entry - 1)->term);
       if (on_append && (previous || entry.index == raft::Index(1)))
@@ -226,6 +298,10 @@ std::vector<raft::Entry> SimStore::entries(raft::GroupId group, raft::Index firs
     bytes += raft::uncompressed_size(at->second);
     if (!found.empty() && bytes > max_bytes) break;
     found.push_back(at->second);
+    const auto ahead = read_ahead_.find({group, at->first});
+    if (ahead == read_ahead_.end() || !ahead->second) continue;
+    read_ahead_.erase(ahead);
+    if (!read_ahead_.contains({group, at->first.next()})) break;
   }
   return found;
 }
@@ -233,6 +309,7 @@ std::vector<raft::Entry> SimStore::entries(raft::GroupId group, raft::Index firs
 std::optional<raft::Term> SimStore::term(raft::GroupId group, raft::Index index) {
   const GroupDisk& disk = visible_[group];
   if (disk.snapshot && disk.snapshot->index == index) return disk.snapshot->term;
+  if (index.next() == disk.first) return disk.previous;
   if (index < disk.first) return std::nullopt;
   auto at = disk.entries.find(index);
   if (at == disk.entries.end()) return std::nullopt;

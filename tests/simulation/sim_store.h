@@ -16,11 +16,21 @@
 
 namespace warren::simulation {
 
+// As storage::Staged. No reader sees these entries until a snapshot is installed.
+struct StagedOnDisk {
+  raft::Index after, through;
+  std::optional<std::uint64_t> cluster_id;
+  std::map<raft::Index, raft::Entry> entries;
+  std::map<BootTime, raft::Index> reached;  // the history of `through`, for the checker
+};
+
 struct GroupDisk {
   raft::MemberId self;
   raft::HardState hard_state;
   std::map<raft::Index, raft::Entry> entries;  // sparse below `first`
   raft::Index first{1};                        // of the contiguous log
+  raft::Term previous;                         // of the entry before `first`
+  std::optional<StagedOnDisk> staged;
   std::optional<raft::SnapshotMeta> snapshot;
   std::map<std::string, std::string> parts;
   std::optional<raft_group::KeptTime> time;
@@ -41,14 +51,16 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
   std::function<void()> on_before_snapshot;  // all before it is durable, it is not
   std::function<void(raft::GroupId, raft::MemberId)> on_remove;
   std::function<void(raft::GroupId, raft::Index)> on_absent;  // a read did not find the entry
+  std::function<void(const char* rare_case)> count;
+  std::function<bool()> lacks_space;
 
   // Holds all reads, also after a restart. `age` returns for how long they have been hanging.
   void hang_reads(std::function<BootTime()> age) { read_age_ = std::move(age); }
   void resume_reads();
 
-  void wipe() { visible_ = durable_ = {}; }                        // REQUIRES: crashed
-  void put_back(const Disk& copy) { visible_ = durable_ = copy; }  // REQUIRES: crashed
-  void make_replicas_abstain();                                    // REQUIRES: crashed
+  void wipe() { visible_ = durable_ = {}; }  // REQUIRES: crashed
+  void put_back(const Disk& copy);           // REQUIRES: crashed
+  void make_replicas_abstain();              // REQUIRES: crashed
   const Disk& durable() const { return durable_; }
   std::uint64_t synced() const { return synced_; }  // operations, ever
   void when_durable(std::function<void()> done) {
@@ -59,8 +71,12 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
   bool crash();  // true: something was lost
   const Disk& visible() const { return visible_; }
   std::vector<raft::StoredGroup> stored() const;
-  // A snapshot and its entries from another node's disk.
-  void install(raft::GroupId group, const GroupDisk& from, bool keeps_log,
+  // As storage::EntryStager::put.
+  void stage(raft::GroupId group, const raft_group::StagedEntries& reach, raft::Index applied,
+             const std::vector<raft::Entry>& entries, BootTime now);
+  // As storage::SnapshotInstall::commit.
+  void install(raft::GroupId group, const raft::SnapshotMeta& meta,
+               const std::map<std::string, std::string>& parts, raft::Index applied,
                std::function<void()> done);
   std::uint64_t deleted() const { return deleted_; }
 
@@ -89,6 +105,9 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
       const std::function<Result<void>(const std::string&, const std::string&)>& visit) override;
   std::set<std::string> part_keys(raft::GroupId group) override;
   PartReader part_reader(raft::GroupId group) override;
+  bool is_short_of_space() const override { return lacks_space(); }
+  std::optional<raft_group::StagedEntries> staged(raft::GroupId group) const override;
+  void discard_staged(raft::GroupId group) override;
 
  private:
   struct Operation {
@@ -101,6 +120,9 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
   std::vector<raft::Entry> entries(raft::GroupId group, raft::Index first, raft::Index last,
                                    std::uint64_t max_bytes) override;
   std::optional<raft::Term> term(raft::GroupId group, raft::Index index) override;
+  bool prefetch(raft::GroupId group, raft::Index first) override;
+  void read_later(std::function<void()> job);
+  void reopen();
   void enqueue(std::function<void(Disk&)> apply, std::function<void()> done, bool snapshot = false);
   bool grants_vote(const raft::GroupWrite& write) const;
 
@@ -109,6 +131,8 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
   std::deque<Operation> queue_;
   std::function<BootTime()> read_age_;  // set while reads hang
   std::vector<std::function<void()>> held_reads_;
+  // The entries that prefetch() was asked for, and whether they have been read.
+  std::map<std::pair<raft::GroupId, raft::Index>, bool> read_ahead_;
   std::uint64_t deleted_ = 0;
   std::uint64_t synced_ = 0;
 };

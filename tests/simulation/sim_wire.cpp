@@ -1,18 +1,20 @@
 #include "tests/simulation/sim_wire.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <type_traits>
 #include <utility>
 
 #include "broker/peers/queries.h"
+#include "tests/simulation/catch_up/sim_transfer.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {
 
 SimWire::SimWire(Cluster& cluster, NodeId self)
-    : cluster_(cluster), self_(self), started_(cluster.world.now()) {}
+    : cluster_(cluster),
+      self_(self),
+      started_(cluster.world.now()),
+      catches_up_as_released_(cluster.has_released_nodes && cluster.world.chance(400)) {}
 
 void SimWire::send(NodeId node, const std::vector<raft::Message>& urgent,
                    const std::vector<raft::Message>& bulk) {
@@ -20,6 +22,9 @@ void SimWire::send(NodeId node, const std::vector<raft::Message>& urgent,
     std::vector<raft::Message> half = *sent;
     if (cluster_.intercept) std::erase_if(half, cluster_.intercept);
     if (half.empty()) continue;
+    if (catches_up_as_released_)
+      for (raft::Message& message : half)
+        message.needed_from = {};
     cluster_.world.packet(self_, node, [&cluster = cluster_, node, messages = std::move(half)] {
       if (Process* to = cluster.process(node)) to->receiver().receive(messages);
     });
@@ -39,40 +44,13 @@ void SimWire::stream(NodeId node, const Messages& messages) {
 template void SimWire::stream(NodeId, const session::ToHosts&);
 template void SimWire::stream(NodeId, const session::ToClients&);
 
-// The state is as of now; entries that are deleted on the way are left out.
 void SimWire::send_snapshot(peers::SnapshotJob job) {
-  const raft::GroupId id(job.group.value);
-  const Disk& source = cluster_.process(self_)->store(job.group).visible();
-  const auto arrive = [this, alive = std::weak_ptr(alive_), job, &source, id,
-                       then = source.at(id)] {
-    if (alive.expired()) return;
-    GroupDisk sent = then;
-    std::erase_if(sent.entries,
-                  [&](const auto& one) { return !source.at(id).entries.contains(one.first); });
-    const NodeId target(job.to.node);
-    Process* to = cluster_.world.connected(self_, target) ? cluster_.process(target) : nullptr;
-    // A follower that dies with the snapshot on its disk leaves the leader with a failed call. If
-    // it dies at once, its Raft message about the snapshot is not sent either.
-    World& world = cluster_.world;
-    const bool dies_at_once = target == cluster_.victims.after_install && world.chance(500);
-    const bool dies = dies_at_once || (world.faulty && world.chance(100));
-    const auto durable = [&cluster = cluster_, target, dies, dies_at_once] {
-      if (!dies) return;
-      ++cluster.world.tally[dies_at_once ? "crash after a snapshot in an idle group"
-                                         : "crash after a snapshot was installed"];
-      cluster.crash_soon(target, 0, cluster.world.draw(1'000, 500'000));
-    };
-    const auto has_entries = [&] {
-      return to->status(job.group).value_or(raft::Status()).applied >= sent.snapshot->index;
-    };
-    const bool taken = sent.snapshot && to != nullptr && (!job.state_only || has_entries()) &&
-                       to->install(job.group, job.to, sent, !dies_at_once, durable);
-    world.note(fmt::format("node {} {} snapshot {} of group {} from node {}", target,
-                           taken ? "takes" : "does not take",
-                           sent.snapshot ? sent.snapshot->index.value : 0, job.group, self_));
-    job.sent(taken && !dies ? sent.snapshot->index : raft::Index(), taken && !dies);
-  };
-  cluster_.world.after_us(cluster_.world.draw(2'000, 50'000), arrive);
+  auto& waiting = transfers_[NodeId(job.to.node)];
+  waiting.push_back(std::make_shared<SimTransfer>(cluster_, self_, std::move(job), [&waiting] {
+    waiting.pop_front();
+    if (!waiting.empty()) waiting.front()->start();
+  }));
+  if (waiting.size() == 1) waiting.front()->start();
 }
 
 void SimWire::call(const peers::Where& whom, std::string_view method, std::string request,

@@ -2,6 +2,8 @@
 // are packets, which get lost, doubled and overtaken; sessions have streams, which break.
 #pragma once
 
+#include <deque>
+#include <map>
 #include <memory>
 
 #include "broker/peers/wire.h"
@@ -9,10 +11,14 @@
 namespace warren::simulation {
 
 class Cluster;
+class SimTransfer;
 
 class SimWire final : public peers::Wire {
  public:
   SimWire(Cluster& cluster, NodeId self);
+
+  // The process sends and takes snapshots as 0.5.0 does, and reports no entries that it needs.
+  bool catches_up_as_released() const { return catches_up_as_released_; }
 
   // A node's address is its number.
   void set_peers(const std::vector<peers::PeerAddress>&) override {}
@@ -35,6 +41,8 @@ class SimWire final : public peers::Wire {
   Cluster& cluster_;
   const NodeId self_;
   const BootTime started_;
+  const bool catches_up_as_released_;
+  std::map<NodeId, std::deque<std::shared_ptr<SimTransfer>>> transfers_;  // one at a time runs
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -49,12 +49,13 @@ void Watcher::on_loaded() {
       if (!record.producers->empty())
         ++cluster_.world.tally["restart from a snapshot with producers"];
     });
-    state->machine().live_entries().for_each(EntryIndex(UINT64_MAX), [&](EntryIndex live) {
+    state->machine().live_entries().for_each(EntryIndex(), [&](EntryIndex live) {
       const raft::Index index(live.value);
       if (!disk.entries.contains(index) && (index > disk.installed || disk.brought.contains(index)))
         cluster_.world.violation(
             fmt::format("node {} group {}: entry {} is named by the snapshot and gone",
                         process_.node(), group, live));
+      return true;
     });
   }
 }
@@ -65,6 +66,7 @@ void Watcher::on_entry(GroupId group, const raft::Entry& entry) {
   const GroupDisk& disk = process_.store(group).visible().at(raft_id(group));
   cluster_.checkers.on_entry(process_.node(), group, entry, disk.hard_state.term);
   cluster_.members.on_committed(group, entry);
+  cluster_.catch_up.on_committed(group, entry);
   // A copy that was deleted and is made anew begins with the first entry.
   if (Seen& seen = groups_[group]; entry.index <= std::exchange(seen.applied, entry.index))
     seen.stamp = Stamp();
@@ -77,8 +79,11 @@ void Watcher::on_entry(GroupId group, const raft::Entry& entry) {
 }
 
 void Watcher::on_applied(GroupId group, const queue_group::QueueApplied& applied) {
-  if (const queue_group::QueueState* state = process_.state(group))
+  if (const queue_group::QueueState* state = process_.state(group)) {
     cluster_.checkers.ledgers.on_state(state->machine());
+    for (const EntryIndex entry : applied.queues.dead_entries)
+      if (!state->machine().names_entry(entry)) cluster_.catch_up.on_settled(group, entry);
+  }
   if (is_local(group) || !cluster_.checks_entries) return;
   Seen& seen = groups_[group];
   queue_group::QueueApplied whole = applied;

@@ -248,35 +248,57 @@ std::optional<catalog::Recover> Operator::order_for(const std::set<NodeId>& surv
   return cluster::plan_recovery(inventory);
 }
 
+bool Operator::recover_with(const std::set<NodeId>& survivors) {
+  std::optional<catalog::Recover> order = order_for(survivors);
+  if (!order) {
+    world_.run_until(world_.now() + 3ms);
+    return false;
+  }
+  ++world_.tally["forced recovery"];
+  world_.note("forced recovery");
+  cluster::Belonging& belonging = cluster_.config.belonging;
+  order->former_ids = {belonging.cluster_id};
+  order->cluster_id = ++belonging.cluster_id;
+  belonging.recovery = order;
+  for (const catalog::NodeInfo& node : roster_.nodes) {
+    cluster_.crash(node.id);
+    if (survivors.contains(node.id)) continue;
+    cluster_.retire(node.id);
+    leave(node.id);
+  }
+  // What the lost nodes have sent arrives nowhere: real streams are of one cluster id.
+  world_.run_until(world_.now() + 1s);
+  for (const NodeId node : survivors)
+    cluster_.start(node);
+  return true;
+}
+
 bool Operator::recover() {
   for (int tries = 0; tries < 100 && roster_.nodes.size() > 1 && unfinished().empty(); ++tries) {
     std::set<NodeId> survivors;
     while (survivors.size() < roster_.nodes.size() / 2)
       survivors.insert(any_node());
-    std::optional<catalog::Recover> order = order_for(survivors);
-    if (!order) {
-      world_.run_until(world_.now() + 3ms);
-      continue;
-    }
-    ++world_.tally["forced recovery"];
-    world_.note("forced recovery");
-    cluster::Belonging& belonging = cluster_.config.belonging;
-    order->former_ids = {belonging.cluster_id};
-    order->cluster_id = ++belonging.cluster_id;
-    belonging.recovery = order;
-    for (const catalog::NodeInfo& node : roster_.nodes) {
-      cluster_.crash(node.id);
-      if (survivors.contains(node.id)) continue;
-      cluster_.retire(node.id);
-      leave(node.id);
-    }
-    // What the lost nodes have sent arrives nowhere: real streams are of one cluster id.
-    world_.run_until(world_.now() + 1s);
-    for (const NodeId node : survivors)
-      cluster_.start(node);
-    return true;
+    if (recover_with(survivors)) return true;
   }
   return false;
+}
+
+// The follower is cut off once it has staged entries, and survives together with its leader.
+void Operator::recover_during_transfer() {
+  const GroupId group(1);
+  const NodeId leader = cluster_.leader_of(group)->node();
+  const NodeId follower(leader.value % cluster_.size() + 1);
+  cluster_.crash(follower);
+  world_.run_until(world_.now() + 3s);
+  cluster_.start(follower);
+  const SimStore& store = cluster_.process(follower)->store(group);
+  if (!world_.run_until([&] { return store.staged(raft_group::raft_id(group)).has_value(); }, 2s))
+    return;
+  for (NodeId other(1); other.value <= cluster_.size(); ++other)
+    world_.cut(other, follower);
+  world_.run_until(world_.now() + 100ms);
+  for (int tries = 0; tries < 100; ++tries)
+    if (recover_with({leader, follower})) return;
 }
 
 std::string Operator::unfinished(const catalog::GroupInfo& group) {

@@ -31,6 +31,7 @@ class Operator {
   // Of a cluster at rest: a majority is lost for good, at a moment when the rest has all that is
   // committed. False: no such moment came.
   bool recover();
+  void recover_during_transfer();
   // Empty: every group has the members and the leader that are wished, and no other copy is left.
   std::string unfinished();
 
@@ -48,6 +49,7 @@ class Operator {
   void leave(NodeId node);
   void steer(catalog::Steering steering, const char* word);
   std::optional<catalog::Recover> order_for(const std::set<NodeId>& survivors);
+  bool recover_with(const std::set<NodeId>& survivors);
   std::string unfinished(const catalog::GroupInfo& group);
 
   Cluster& cluster_;
