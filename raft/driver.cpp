@@ -30,7 +30,9 @@ struct Driver::Group {
 };
 
 Driver::Driver(LogStore& log_store, Transport& transport, StateMachine& machine)
-    : log_store_(log_store), transport_(transport), machine_(machine) {}
+    : log_store_(log_store), transport_(transport), machine_(machine) {
+  log_store_.on_prefetched = [this](GroupId group) { touch(group); };
+}
 
 Driver::~Driver() = default;
 

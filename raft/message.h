@@ -76,6 +76,10 @@ struct Message {
   // heartbeat_reply: the follower has readers, so Config::tells_commits applies to it.
   bool wants_commits = false;
   Index applied{};  // heartbeat: by the leader
+  // The host sets this too, and 0.5.0 leaves it 0. heartbeat: where the log must begin for a
+  // member that is absent or behind, if there is one. Its reply: the first entry that a snapshot
+  // would have to bring.
+  Index needed_from{};
 };
 
 }  // namespace warren::raft

@@ -60,6 +60,11 @@ class LogStore {
   // Nothing: compacted away or beyond the end. The index of the newest snapshot has its term, even
   // if its entry is gone.
   virtual std::optional<Term> term(GroupId group, Index index) = 0;
+  // Returns true if entries() need not wait for the disk to return `first`. Otherwise the store
+  // starts to read ahead, and calls on_prefetched later.
+  virtual bool prefetch(GroupId /*group*/, Index /*first*/) { return true; }
+
+  std::function<void(GroupId)> on_prefetched;  // set by the Driver
 };
 
 // Carries messages to other nodes. May lose, delay, double and reorder them.

@@ -224,12 +224,13 @@ Index Raft::commit_to_announce(const Progress& peer, std::uint64_t append_bytes)
   return may_lag ? peer.commit_sent : log_.commit();
 }
 
-// False: what it needs is compacted away; a snapshot is asked for instead.
+// False: what it needs is still being read, or is compacted away, so a snapshot is asked for.
 bool Raft::send_append(MemberId to, Progress& peer, bool with_entries) {
   const Index previous = peer.next().previous();
   const std::optional<Term> previous_term = log_.term(previous);
   Message append = make(MessageKind::append_request, to);
   if (previous_term && with_entries && peer.next() <= log_.last()) {
+    if (!log_.prefetch(peer.next())) return false;
     const bool probing = peer.state() == Progress::State::probe;
     append.entries = log_.entries(peer.next(), log_.last(),
                                   probing ? config_.max_probe_bytes : config_.max_append_bytes);

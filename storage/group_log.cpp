@@ -8,6 +8,7 @@
 
 #include "storage/check.h"
 #include "storage/disk/record_filter.h"
+#include "storage/entry_stager.h"
 #include "storage/group_state.h"
 #include "storage/integrity/checked_scan.h"
 #include "storage/log_records.h"
@@ -97,7 +98,7 @@ void GroupLog::remove(raft::GroupId group) {
     batch.DeleteRange(database_.log(), log_key(group, raft::Index(), 0),
                       log_key(next, raft::Index(), 0));
     for (StateTag tag :
-         {StateTag::abstain, StateTag::begun, StateTag::clock, StateTag::log_start,
+         {StateTag::abstain, StateTag::staged, StateTag::clock, StateTag::log_start,
           StateTag::hard_state, StateTag::member, StateTag::installed, StateTag::snapshot})
       batch.Delete(database_.state(), state_key(tag, group));
     for (StateTag tag : {StateTag::data, StateTag::part_index})
@@ -111,6 +112,7 @@ void GroupLog::remove(raft::GroupId group) {
 
 void GroupLog::set_abstain(raft::GroupId id) {
   if (std::exchange(at(id).abstain, true)) return;
+  discard_staged(id);
   Commit commit;
   commit.fill = [this, id](rocksdb::WriteBatch& batch) {
     batch.Put(database_.state(), state_key(StateTag::abstain, id), "");
@@ -127,6 +129,26 @@ void GroupLog::clear_abstain(raft::GroupId id) {
     batch.Delete(database_.state(), state_key(StateTag::abstain, id));
   };
   commit.urgent = false;
+  committer_.submit(std::move(commit));
+}
+
+const std::optional<Staged>& GroupLog::staged(raft::GroupId id) const {
+  return at(id).staged;
+}
+
+void GroupLog::discard_staged(raft::GroupId id) {
+  const std::optional<Staged> staged = std::exchange(at(id).staged, std::nullopt);
+  if (!staged) return;
+  Commit commit;
+  commit.urgent = false;
+  commit.fill = [&database = database_, id, staged = *staged,
+                 last = at(id).last](rocksdb::WriteBatch& batch) {
+    delete_staged(database, id, staged, last, batch);
+  };
+  if (filter_ != nullptr && staged->bytes > 0)
+    commit.done = [filter = filter_, id, after = staged->after, through = staged->through] {
+      filter->note_deleted(id, {after.next(), through, through.value - after.value});
+    };
   committer_.submit(std::move(commit));
 }
 
@@ -210,6 +232,8 @@ void GroupLog::append(Group& group, const std::vector<raft::Entry>& entries, std
   STORAGE_CHECK(group.first <= from && from <= group.last.next(),
                 "an append at " + std::to_string(from.value) + " to a log that ends with " +
                     std::to_string(group.last.value));
+  if (group.staged) discard_staged(group.id);
+  group.ahead.keep_within(group.first, from.previous());
   if (filter_ != nullptr) group.growth.set_transfer(filter_->transfer());
   if (const std::uint64_t bytes = group.growth.take_retained(group.first);
       bytes > 0 && filter_ != nullptr)
@@ -270,13 +294,12 @@ std::optional<raft::Entry> GroupLog::recent(const Group& group, raft::Index inde
 
 std::vector<raft::Entry> GroupLog::entries(raft::GroupId id, raft::Index first, raft::Index last,
                                            std::uint64_t max_bytes) {
-  const Group& group = at(id);
-  std::vector<raft::Entry> out;
+  Group& group = at(id);
   last = std::min(last, group.last);
-  if (first < group.first || first > last) return out;
-  const raft::Index in_memory =
-      group.recent.empty() ? group.last.next() : group.recent.front().entry.index;
-  if (first < in_memory)
+  if (first < group.first || first > last) return {};
+  std::vector<raft::Entry> out = group.ahead.take(first, last, max_bytes);
+  const raft::Index in_memory = group.first_in_memory();
+  if (out.empty() && first < in_memory)
     read_from_disk(group, first, std::min(last, in_memory.previous()), max_bytes, out);
   std::uint64_t bytes = 0;
   for (const raft::Entry& entry : out)
@@ -290,6 +313,29 @@ std::vector<raft::Entry> GroupLog::entries(raft::GroupId id, raft::Index first, 
     out.push_back(*std::move(entry));
   }
   return out;
+}
+
+// An entry that cannot be read ahead is read again by entries(), which reports the damage.
+bool GroupLog::prefetch(raft::GroupId id, raft::Index first) {
+  Group& group = at(id);
+  if (first < group.first || first >= group.first_in_memory()) return true;
+  for (const auto& piece : group.ahead.plan(first, group.first_in_memory(), group.growth)) {
+    std::vector<raft::Index> indexes;
+    for (raft::Index index = piece->first; index <= piece->last; index = index.next())
+      indexes.push_back(index);
+    const auto keep = [this, id, weak = std::weak_ptr(piece)](const std::vector<ReadEntry>& reads) {
+      if (const auto wanted = weak.lock()) {
+        wanted->is_read = true;
+        for (auto read = reads.begin(); read != reads.end() && read->entry; ++read)
+          wanted->entries.push_back(*read->entry);
+      }
+      on_prefetched(id);
+    };
+    read_entries_async(id, std::move(indexes), [keep](std::vector<ReadEntry> reads) {
+      return [keep, reads = std::move(reads)] { keep(reads); };
+    });
+  }
+  return group.ahead.is_read(first);
 }
 
 void GroupLog::read_from_disk(const Group& group, raft::Index first, raft::Index last,
@@ -338,6 +384,7 @@ void GroupLog::compact(raft::GroupId id, raft::Index first) {
   group.terms.erase(group.terms.begin(), group.terms.lower_bound(first));
   group.first = first;
   group.previous = previous;
+  group.ahead.keep_within(first, group.last);
   Commit commit;
   commit.fill = [this, id, first, previous](rocksdb::WriteBatch& batch) {
     batch.Put(database_.state(), state_key(StateTag::log_start, id),
@@ -393,18 +440,21 @@ void GroupLog::read_entries_async(raft::GroupId id, std::vector<raft::Index> ind
                                   EntryData data) {
   const Group& group = at(id);
   std::vector<ReadEntry> found;
-  std::vector<std::pair<std::size_t, Generation>> missing;  // position in `found`
+  std::vector<LogKey> missing;
+  std::vector<std::size_t> positions;  // of those in `found`
   for (raft::Index index : indexes) {
     found.push_back({index, recent(group, index), {}});
-    if (!found.back().entry && index <= group.last)
-      missing.emplace_back(found.size() - 1, generation_of(group.installed, index));
+    if (found.back().entry || index > group.last) continue;
+    missing.push_back({id, index, generation_of(group.installed, index)});
+    positions.push_back(found.size() - 1);
   }
-  pool_.submit([id, data, found = std::move(found), missing = std::move(missing),
-                digest = std::move(digest), post = post_](Database& database) mutable {
-    for (const auto& [position, generation] : missing)
-      found[position] = read_record(database, {id, found[position].index, generation}, data);
+  auto done = [found = std::move(found), positions = std::move(positions),
+               digest = std::move(digest), post = post_](std::vector<ReadEntry> read) mutable {
+    for (std::size_t i = 0; i < read.size(); ++i)
+      found[positions[i]] = std::move(read[i]);
     post(digest(std::move(found)));
-  });
+  };
+  pool_.submit_reads(std::move(missing), data, std::move(done));
 }
 
 void GroupLog::rewrite_entry(raft::GroupId id, const raft::Entry& entry,
@@ -430,6 +480,7 @@ void GroupLog::on_installed(raft::GroupId id, const raft::SnapshotMeta& meta,
   group.previous = meta.term;
   group.terms.clear();
   group.growth = {};
+  group.ahead = {};
   forget_recent(group, raft::Index());
 }
 

@@ -60,6 +60,12 @@ class GroupLog final : public raft::LogStore {
   std::vector<raft::Entry> entries(raft::GroupId group, raft::Index first, raft::Index last,
                                    std::uint64_t max_bytes) override;
   std::optional<raft::Term> term(raft::GroupId group, raft::Index index) override;
+  bool prefetch(raft::GroupId group, raft::Index first) override;
+
+  // See entry_stager.h. Staged entries are also discarded when the log is written, because the
+  // replica then needs no snapshot, and when the replica starts to abstain.
+  const std::optional<Staged>& staged(raft::GroupId group) const;
+  void discard_staged(raft::GroupId group);
 
   raft::Index first(raft::GroupId group) const;  // of the contiguous log; last + 1: empty
   raft::Index last(raft::GroupId group) const;
@@ -82,6 +88,7 @@ class GroupLog final : public raft::LogStore {
   void rewrite_entry(raft::GroupId group, const raft::Entry& entry, std::function<void()> done);
 
  private:
+  friend class EntryStager;
   friend class SnapshotInstall;
   struct Group;
   Group& at(raft::GroupId group);

@@ -2,9 +2,11 @@
 #include <rocksdb/db.h>
 #include <rocksdb/write_batch.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "storage/check.h"
+#include "storage/entry_stager.h"
 #include "storage/group_log.h"
 #include "storage/group_state.h"
 #include "storage/integrity/checked_scan.h"
@@ -14,6 +16,9 @@
 namespace warren::storage {
 
 namespace {
+
+// A start drops the log below the snapshot if it is longer than this, instead of reading it all.
+constexpr std::uint64_t most_covered_log_bytes = 128u << 20;
 
 std::string name_of(raft::GroupId group) {
   return "group " + std::to_string(group.value);
@@ -64,7 +69,7 @@ std::expected<void, OpenError> GroupLog::read_records(Database& database, Group&
   if (done) done = read_state(database, StateTag::log_start, id, decode_log_start, start);
   if (done) done = read_state(database, StateTag::snapshot, id, decode_snapshot, group.snapshot);
   if (done) done = read_state(database, StateTag::installed, id, decode_installed, group.installed);
-  if (done) done = read_state(database, StateTag::begun, id, decode_begun, group.begun);
+  if (done) done = read_state(database, StateTag::staged, id, decode_staged, group.staged);
   if (done) done = read_state(database, StateTag::clock, id, decode_clock, group.clock);
   if (done) done = read_state(database, StateTag::abstain, id, plain, abstain);
   if (!done) return done;
@@ -87,31 +92,25 @@ void GroupLog::drop_abandoned(Database& database, Group& group, rocksdb::WriteBa
                     state_key(StateTag::data, id.next()));
   batch.DeleteRange(database.state(), part_index_key(id, generation + 1, ""),
                     state_key(StateTag::part_index, id.next()));
-  if (!group.begun) return;
-  for (raft::Index from = group.begun->after.next();;) {
-    RecordRange records(database, id, from, RecordRange::no_end, with_deleted_ranges());
-    for (; records.valid(); records.next())
-      if (const auto key = parse_log_key(records.key());
-          key && key->generation == group.begun->generation)
-        batch.Delete(database.log(), records.key());
-    const raft::Index damaged = records.failed() ? records.damage().index : raft::Index();
-    if (damaged == raft::Index()) break;
-    batch.Delete(database.log(), log_key(id, damaged, group.begun->generation));
-    from = damaged.next();
-  }
-  batch.Delete(database.state(), state_key(StateTag::begun, id));
+  // A store that has lost writes may have the record without the entries.
+  if (!group.staged || (group.staged->cluster_id && !group.abstain)) return;
+  delete_staged(database, id, *group.staged, group.last, batch);
+  group.staged.reset();
 }
 
 // Each entry is looked up: a scan that skips damage would end the log early (checked_scan.h).
 std::expected<void, OpenError> GroupLog::scan_log(Group& group) {
+  const raft::Index covered = group.snapshot ? group.snapshot->meta.index : raft::Index();
   const auto read_next = [&] { return read_record(database_, {group.id, group.last.next(), 0}); };
+  std::uint64_t bytes = 0;
+  const auto is_too_long = [&] { return group.last < covered && bytes > most_covered_log_bytes; };
   ReadEntry read = read_next();
-  for (; read.entry; read = read_next()) {
+  for (; read.entry && !is_too_long(); read = read_next()) {
+    bytes += read.entry->bytes().size();
     remember(group, *read.entry, 0);
     evict();
   }
-  const raft::Index covered = group.snapshot ? group.snapshot->meta.index : raft::Index();
-  if (!read.error.empty()) {
+  if (!read.error.empty() || is_too_long()) {
     if (group.last >= covered) return damaged(database_, group.id, read.error);
     // That part is not replayed: it is log only for followers, which can have the snapshot.
     forget_recent(group, raft::Index());
@@ -122,7 +121,13 @@ std::expected<void, OpenError> GroupLog::scan_log(Group& group) {
     group.previous = group.snapshot->meta.term;
     return scan_log(group);
   }
-  for (RecordRange rest(database_, group.id, group.last.next(), RecordRange::no_end); rest.valid();
+  // Staged entries follow the log, and may be too many to read.
+  const bool is_staging = group.staged && group.staged->cluster_id;
+  if (is_staging && !group.abstain && group.last < group.staged->log_last)
+    return damaged(database_, group.id,
+                   "entries are missing after " + std::to_string(group.last.value));
+  const raft::Index checked = is_staging ? std::max(group.last, group.staged->through) : group.last;
+  for (RecordRange rest(database_, group.id, checked.next(), RecordRange::no_end); rest.valid();
        rest.next()) {
     const auto key = parse_log_key(rest.key());
     if (!key) return damaged(database_, group.id, "a key of the log is malformed");

@@ -13,6 +13,7 @@
 #include "storage/disk/log_growth.h"
 #include "storage/group_log.h"
 #include "storage/keys.h"
+#include "storage/read_ahead.h"
 
 namespace warren::storage {
 
@@ -41,9 +42,14 @@ struct GroupLog::Group {
   // The newest entries, without a gap up to `last`; may reach below `first`.
   std::deque<Recent> recent;
 
+  raft::Index first_in_memory() const {
+    return recent.empty() ? last.next() : recent.front().entry.index;
+  }
+
   LogGrowth growth;
   std::vector<InstalledRange> installed;
-  std::optional<Begun> begun;  // an install that a restart interrupted
+  std::optional<Staged> staged;
+  ReadAhead ahead;
 };
 
 }  // namespace warren::storage

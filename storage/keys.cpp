@@ -226,15 +226,24 @@ std::optional<std::vector<InstalledRange>> decode_installed(std::string_view oct
   return if_done(in, std::move(ranges));
 }
 
-std::string encode(const Begun& begun) {
-  return Encoder().varint(begun.generation).varint(begun.after.value).take();
+std::string encode(const Staged& staged) {
+  Encoder out;
+  out.varint(staged.generation).varint(staged.after.value);
+  if (!staged.cluster_id) return out.take();
+  out.u64(*staged.cluster_id).varint(staged.through.value).varint(staged.log_last.value);
+  return out.varint(staged.bytes).take();
 }
-std::optional<Begun> decode_begun(std::string_view octets) {
+std::optional<Staged> decode_staged(std::string_view octets) {
   Decoder in(octets);
-  Begun begun;
-  begun.generation = static_cast<Generation>(in.varint());
-  begun.after = raft::Index(in.varint());
-  return if_done(in, begun);
+  Staged staged;
+  staged.generation = static_cast<Generation>(in.varint());
+  staged.after = raft::Index(in.varint());
+  if (in.done()) return staged;
+  staged.cluster_id = in.u64();
+  staged.through = raft::Index(in.varint());
+  staged.log_last = raft::Index(in.varint());
+  staged.bytes = in.varint();
+  return if_done(in, staged);
 }
 
 std::string encode(const ClockRecord& clock) {

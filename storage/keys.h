@@ -66,7 +66,7 @@ std::optional<raft::Entry> parse_log_record_head(raft::Index index, std::string_
 // Column family "state".
 enum class StateTag : char {
   abstain = 'a',
-  begun = 'b',
+  staged = 'b',
   clock = 'c',
   data = 'd',
   log_start = 'f',
@@ -95,9 +95,16 @@ struct InstalledRange {
   raft::Index first;
   raft::Index last;
 };
-struct Begun {
+// Entries that a leader has sent ahead of its snapshot. They are stored under `generation`, where
+// no reader looks until the snapshot is installed.
+struct Staged {
   Generation generation = 0;
-  raft::Index after;
+  raft::Index after;  // entries up to here are the replica's own
+  // Without it, a transfer cannot continue, and the other fields are not stored.
+  std::optional<std::uint64_t> cluster_id{};
+  raft::Index through{};   // all live entries up to here have arrived
+  raft::Index log_last{};  // the log does not change while entries are staged
+  std::uint64_t bytes = 0;
 };
 
 // What a group's replicated time was at a moment of a boot.
@@ -113,14 +120,14 @@ std::string encode(const raft::HardState& state);
 std::string encode(const LogStart& start);
 std::string encode(const SnapshotRecord& record);
 std::string encode(const std::vector<InstalledRange>& ranges);
-std::string encode(const Begun& begun);
+std::string encode(const Staged& staged);
 std::string encode(const ClockRecord& clock);
 std::optional<raft::MemberId> decode_member(std::string_view octets);
 std::optional<raft::HardState> decode_hard_state(std::string_view octets);
 std::optional<LogStart> decode_log_start(std::string_view octets);
 std::optional<SnapshotRecord> decode_snapshot(std::string_view octets);
 std::optional<std::vector<InstalledRange>> decode_installed(std::string_view octets);
-std::optional<Begun> decode_begun(std::string_view octets);
+std::optional<Staged> decode_staged(std::string_view octets);
 std::optional<ClockRecord> decode_clock(std::string_view octets);
 
 // Under which generation the entry at `index` is kept.

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "storage/check.h"
-#include "storage/disk/record_filter.h"
 #include "storage/group_state.h"
 #include "storage/integrity/state_copy.h"
 #include "storage/keys.h"
@@ -15,19 +14,16 @@
 namespace warren::storage {
 
 namespace {
-constexpr std::uint64_t deletes_at_once = 10'000;
 constexpr std::size_t delete_octets = 32;
 }  // namespace
 
-// Everything goes under a new generation, where no reader looks before the commit names it: the
-// entries too, since at the same index the log may hold one that was never committed.
+// The parts go under a new generation, where no reader looks before the commit names it.
 struct SnapshotInstall::Impl {
   GroupLog& log;
   const raft::GroupId group;
   const raft::Index after;
   SnapshotRecord record;  // as it will be
   PartStager stager;
-  std::vector<IndexRange> entries;  // few ranges, however many they are
   bool committed = false;
 
   Impl(GroupLog& log, raft::GroupId group, raft::Index after)
@@ -36,68 +32,31 @@ struct SnapshotInstall::Impl {
       if (auto former = decode_snapshot(*stored)) record = *std::move(former);
     ++record.number;
     ++record.generation;
-    // So that a restart knows what to sweep away.
-    stager.put_state(state_key(StateTag::begun, group), encode(Begun{record.generation, after}));
-  }
-
-  // In pieces: one batch for all would stand in memory, and in everybody's way. Until the last one
-  // is durable, a restart knows that there is something to sweep away.
-  void abandon() const {
-    std::vector<IndexRange> piece;
-    std::uint64_t count = 0;
-    for (IndexRange range : entries)
-      while (range.first <= range.last) {
-        const raft::Index end = range.first.next(deletes_at_once - count);
-        piece.push_back({range.first, std::min(range.last, end.previous())});
-        count += piece.back().last.next().value - range.first.value;
-        range.first = piece.back().last.next();
-        if (count < deletes_at_once) continue;
-        submit_deletes(std::exchange(piece, {}), std::exchange(count, 0));
-      }
-    submit_deletes(std::move(piece), count);
-  }
-  void submit_deletes(std::vector<IndexRange> ranges, std::uint64_t count) const {
-    if (ranges.empty()) return;
-    Commit commit;
-    commit.done = [filter = RecordFilter::of(log.database_), id = group,
-                   deleted = DeletedEntries{ranges.front().first, ranges.back().last, count}] {
-      if (filter != nullptr) filter->note_deleted(id, deleted);
-    };
-    commit.urgent = false;
-    commit.bytes = count * delete_octets;
-    commit.fill = [ranges = std::move(ranges), id = group, generation = record.generation,
-                   family = log.database_.log()](rocksdb::WriteBatch& batch) {
-      for (const IndexRange& range : ranges)
-        for (raft::Index index = range.first; index <= range.last; index = index.next())
-          batch.Delete(family, log_key(id, index, generation));
-    };
-    log.committer_.submit(std::move(commit));
   }
 
   void forget(rocksdb::WriteBatch& batch) const {
     auto* state = log.database_.state();
-    batch.Delete(state, state_key(StateTag::begun, group));
     batch.DeleteRange(state, part_data_key(group, record.number, ""),
                       part_data_key(group, record.number + 1, ""));
     batch.DeleteRange(state, part_index_key(group, record.generation, ""),
                       part_index_key(group, record.generation + 1, ""));
   }
 
-  // `last`: of the log that is replaced.
+  // The log is replaced above `own`, and up to `last`.
   void fill(rocksdb::WriteBatch& batch, const raft::MemberId& self,
-            const std::vector<InstalledRange>& ranges, raft::Index last) const {
+            const std::vector<InstalledRange>& ranges, raft::Index own, raft::Index last) const {
     auto* state = log.database_.state();
     batch.Put(state, state_key(StateTag::member, group), encode(self));
     batch.Put(state, state_key(StateTag::snapshot, group), encode(record));
-    batch.Delete(state, state_key(StateTag::begun, group));
     batch.DeleteRange(state, part_data_key(group, 0, ""), part_data_key(group, record.number, ""));
     batch.DeleteRange(state, part_index_key(group, 0, ""),
                       part_index_key(group, record.generation, ""));
     if (record.meta.index <= after) return;
+    batch.Delete(state, state_key(StateTag::staged, group));
     batch.Put(state, state_key(StateTag::log_start, group),
               encode(LogStart{record.meta.index.next(), record.meta.term}));
     batch.Put(state, state_key(StateTag::installed, group), encode(ranges));
-    for (raft::Index index = after.next(); index <= last; index = index.next())
+    for (raft::Index index = own.next(); index <= last; index = index.next())
       batch.Delete(log.database_.log(), log_key(group, index, 0));
   }
 };
@@ -108,7 +67,6 @@ SnapshotInstall::SnapshotInstall(GroupLog& log, raft::GroupId group, raft::Index
 SnapshotInstall::~SnapshotInstall() {
   if (!impl_ || impl_->committed) return;
   impl_->stager.flush();
-  impl_->abandon();
   Committer& committer = impl_->log.committer_;
   Commit commit;
   commit.urgent = false;
@@ -126,16 +84,6 @@ void SnapshotInstall::put_part(std::string_view key, std::string_view octets) {
                           Encoder().u64(record.number).take());
 }
 
-void SnapshotInstall::put_entry(const raft::Entry& entry) {
-  STORAGE_CHECK(!impl_->committed, "an entry came after the commit");
-  if (entry.index <= impl_->after) return;
-  if (impl_->entries.empty() || impl_->entries.back().last.next() != entry.index)
-    impl_->entries.push_back({entry.index, entry.index});
-  impl_->entries.back().last = entry.index;
-  impl_->stager.put_log(log_key(impl_->group, entry.index, impl_->record.generation),
-                        log_record_head(entry) + std::string(entry.bytes()));
-}
-
 void SnapshotInstall::when_room(std::function<void()> then) {
   impl_->stager.when_room(std::move(then));
 }
@@ -149,16 +97,20 @@ void SnapshotInstall::commit(const raft::SnapshotMeta& meta, std::function<void(
   GroupLog::Group& group = log.at(impl_->group);
   group.stored = true;
   std::vector<InstalledRange> ranges = group.installed;
-  if (!impl_->entries.empty())
-    ranges.push_back({impl_->record.generation, impl_->after.next(), meta.index});
+  const bool keeps_log = meta.index <= impl_->after;
+  raft::Index own = impl_->after;
+  if (const auto staged = keeps_log ? std::nullopt : std::exchange(group.staged, std::nullopt)) {
+    STORAGE_CHECK(staged->through <= meta.index, "entries are staged beyond the snapshot");
+    own = staged->after;
+    if (staged->bytes > 0) ranges.push_back({staged->generation, own.next(), meta.index});
+  }
   Commit commit;
-  commit.bytes = (group.last.value - std::min(group.last, impl_->after).value) * delete_octets;
-  commit.fill = [impl = std::make_shared<Impl>(*impl_), self = group.self, ranges,
+  commit.bytes = (group.last.value - std::min(group.last, own).value) * delete_octets;
+  commit.fill = [impl = std::make_shared<Impl>(*impl_), self = group.self, ranges, own,
                  last = group.last](rocksdb::WriteBatch& batch) {
-    impl->fill(batch, self, ranges, last);
+    impl->fill(batch, self, ranges, own, last);
   };
-  commit.done = [&log, id = impl_->group, meta, ranges, keeps_log = meta.index <= impl_->after,
-                 done = std::move(done)] {
+  commit.done = [&log, id = impl_->group, meta, ranges, keeps_log, done = std::move(done)] {
     if (keeps_log) return log.post_(done);
     log.post_([&log, id, meta, ranges, done] {
       log.on_installed(id, meta, ranges);

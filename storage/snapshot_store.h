@@ -9,7 +9,6 @@
 #include <memory>
 #include <optional>
 #include <set>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,7 +17,6 @@
 #include "storage/committer.h"
 #include "storage/database.h"
 #include "storage/group_log.h"
-#include "storage/index_runs.h"
 
 namespace warren::storage {
 
@@ -45,9 +43,8 @@ class SnapshotWriter {
   std::unique_ptr<Impl> impl_;
 };
 
-// A group's durable snapshot as of one moment, then its live entries. An entry that is deleted
-// meanwhile is left out: a committed entry has settled it, which the follower applies before it
-// can lead. So a long stream keeps no space.
+// A group's durable snapshot as of one moment. It keeps the files of all groups until it is
+// dropped.
 class SnapshotReader {
  public:
   // Nothing: the group has no snapshot.
@@ -56,20 +53,7 @@ class SnapshotReader {
   const raft::SnapshotMeta& meta() const;
   // The next parts in order of key, at least one; empty: all read, or error() is set.
   std::vector<SnapshotPart> next_parts(std::size_t max_bytes);
-  // Restricts next_entries() to these. By default it looks for every index.
-  void select_entries(IndexRuns wanted);
-  // The next stored entries above `after` and up to the snapshot's index. They end before one that
-  // is unreadable: that is reported (damage_reports.h), and sets error() until the next call.
-  // next_parts() must not be called afterwards.
-  std::vector<raft::Entry> next_entries(raft::Index after, std::size_t max_bytes);
-  // The selected entries that next_entries() has passed because the store does not have them.
-  const IndexRuns& absent_entries() const;
-  raft::Index damaged_entry() const;  // the cause of error(); 0 if that is something else
-  // One entry, if it is stored and readable. It sets error() as next_entries() does.
-  std::optional<raft::Entry> entry(raft::Index index);
   const std::string& error() const;
-  // A counter of how much the logs of these groups have grown by what only snapshots carry.
-  std::uint64_t retained_bytes(std::span<const raft::GroupId> groups) const;
 
  private:
   SnapshotReader();
@@ -83,14 +67,14 @@ std::optional<std::string> read_snapshot_part(Database& database, raft::GroupId 
 
 std::set<std::string> snapshot_part_keys(Database& database, raft::GroupId group);
 
-// Takes a snapshot streamed by the leader. Dropped before commit(): as if never begun.
+// Takes the parts of a snapshot streamed by the leader, and switches to them and to the staged
+// entries (entry_stager.h). Dropped before commit(), it leaves no parts behind.
 class SnapshotInstall {
  public:
   // `after`: this replica's durable commit index; entries up to it are its own already.
   SnapshotInstall(GroupLog& log, raft::GroupId group, raft::Index after);
   ~SnapshotInstall();
   void put_part(std::string_view key, std::string_view octets);
-  void put_entry(const raft::Entry& entry);  // those at or below `after` are skipped
   // Calls `then` on the reactor, maybe at once, when the disk has caught up so far that more may be
   // put. Always calls it, this object dropped or not. One at a time.
   void when_room(std::function<void()> then);

@@ -14,8 +14,6 @@ namespace warren::catalog {
 constexpr Level layout_level{2};
 // The catalog has parameters, and the metadata of vhosts.
 constexpr Level metadata_level{2};
-// A snapshot for a replica omits the entries that an earlier one has brought to it.
-constexpr Level partial_snapshots_level{2};
 
 // Level 3.
 

@@ -24,12 +24,16 @@ std::optional<catalog::Command> observed_command(const CatalogObserver* observer
 
 }  // namespace
 
-Result<void> CatalogReplica::restore(
-    const std::function<Result<void>(raft_group::GroupState&)>& load) {
-  state_ = std::make_unique<CatalogState>();
-  auto loaded = load(*state_);
-  if (loaded) publish({.unknown = true});
-  return loaded;
+std::unique_ptr<raft_group::GroupState> CatalogReplica::make_state() const {
+  return std::make_unique<CatalogState>();
+}
+
+std::unique_ptr<raft_group::GroupState> CatalogReplica::replace_state(
+    std::unique_ptr<raft_group::GroupState> state) {
+  std::unique_ptr<raft_group::GroupState> former = std::move(state_);
+  state_.reset(static_cast<CatalogState*>(state.release()));
+  publish({.unknown = true});
+  return former;
 }
 
 Result<void> CatalogReplica::apply(const raft::Entry& entry) {

@@ -31,7 +31,9 @@ class CatalogReplica final : public raft_group::Replica {
         leases_(lease + lease / 32) {}
 
   CatalogState& state() override { return *state_; }
-  Result<void> restore(const std::function<Result<void>(raft_group::GroupState&)>& load) override;
+  std::unique_ptr<raft_group::GroupState> make_state() const override;
+  std::unique_ptr<raft_group::GroupState> replace_state(
+      std::unique_ptr<raft_group::GroupState> state) override;
   Result<void> apply(const raft::Entry& entry) override;
   bool on_applied(BootTime now, raft_group::IndexRanges& dead) override;
 

@@ -106,12 +106,13 @@ std::shared_ptr<FailureFile> open_failures(const config::Settings& settings,
 }
 
 // A trimmer loads its group's snapshot, which must not be one that crashes.
-storage::MakeTrimmer trimmers_for(const std::shared_ptr<FailureFile>& failures) {
-  return [failures](raft::GroupId group, storage::SnapshotReader& reader) {
+storage::MakeTrimmer trimmers_for(const std::shared_ptr<FailureFile>& failures,
+                                  const queue_group::IndexGauge& gauge) {
+  return [failures, gauge](raft::GroupId group, storage::SnapshotReader& reader) {
     const auto failure = failures->find(GroupId(group.value));
     const bool crashes =
         failure && failure->step.is_snapshot && failure->step.index == reader.meta().index;
-    return crashes ? nullptr : queue_group::EntryTrimmer::make(group, reader);
+    return crashes ? nullptr : queue_group::EntryTrimmer::make(group, reader, gauge);
   };
 }
 
@@ -157,7 +158,7 @@ auto notices_of(const config::Settings& settings, Health& health,
                                        health.cleaner()->read());
     if (const OtherCluster other = health.other_cluster(); !other.problem.empty())
       notices.push_back({settings.node_name, "other_cluster", other.problem, other.remedy});
-    for (inspect::NodeNotice& notice : health.tenant_notices())
+    for (inspect::NodeNotice& notice : health.memory_notices())
       notices.push_back(std::move(notice));
     if (const auto front_end = health.front_end())
       for (inspect::NodeNotice& notice :
@@ -226,12 +227,15 @@ Result<void> Node::open_storage(const std::atomic<bool>& stopping) {
   if (!options.rocksdb_is_tested) runtime::log_warning("{}", storage::untested_rocksdb_warning());
   database_ = std::move(*database);
   committer_ = std::make_unique<storage::Committer>(*database_);
-  read_pool_ = std::make_unique<storage::ReadPool>(*database_);
+  read_pool_ = std::make_unique<storage::ReadPool>(
+      *database_,
+      storage::ReadPool::thread_limit(settings_.reader_threads, reactor_count(settings_)));
   auto identity = storage::Identity::load(*database_, *committer_);
   if (!identity) return fail(ReplyCode::internal_error, storage::text_of(identity.error()));
   identity_ = std::make_unique<storage::Identity>(std::move(*identity));
   space_reclaimer_ = std::make_unique<storage::SpaceReclaimer>(
-      *database_, trimmers_for(open_failures(settings_, *identity_)));
+      *database_,
+      trimmers_for(open_failures(settings_, *identity_), gauge_of(health_.index_memory())));
   if (auto named = take_name_of_store(); !named) return named;
   auto history = storage::DiskStoreHistory::begin_run(*database_, *committer_);
   if (!history) return fail(ReplyCode::internal_error, storage::text_of(history.error()));
@@ -264,7 +268,7 @@ Result<void> Node::open_cluster_port(const cluster::MemberConfig& member,
   badge->min_peer_level = catalog::minimum_level.value;
   runtime::reclaim_port(settings_.cluster_listener.port);
   auto listening = peers::Peers::listen(
-      settings_.cluster_listener.text(), *database_,
+      settings_.cluster_listener.text(), *database_, *read_pool_,
       [awaiting = lanes.awaiting] { return *awaiting > 0; }, *std::move(badge));
   if (!listening) return std::unexpected(listening.error());
   peers_ = *std::move(listening);
@@ -307,6 +311,7 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
       bootstrap_->find_or_found(keep_trying, [this] { return peers_->credentials().caller(); });
   if (!belonging) return std::unexpected(belonging.error());
   lanes.leader.observer = &query_server_->watch();
+  lanes.leader.index_gauge = gauge_of(health_.index_memory());
   system_exchanges_ = std::make_unique<SystemExchanges>(settings_, status_, *listings_);
   lanes.catalog_observer = &system_exchanges_->observer();
   lanes.groups.failures = open_failures(settings_, *identity_);
@@ -367,9 +372,10 @@ void Node::start_service() {
                                                               query_server_->watch(),
                                                               contexts_->all()[i]->traffic()));
   inspector_->recorder().start(settings_.data_dir + "/history", std::move(samplers));
-  resource_watch_ = ResourceWatch::start({reactors_->at(0), *store_disk_, *backend_, *inspector_,
-                                          health_, contexts_, *peers_, status_},
-                                         settings_);
+  resource_watch_ =
+      ResourceWatch::start({reactors_->at(0), *store_disk_, *backend_, *inspector_, health_,
+                            contexts_, *peers_, status_, *database_, *read_pool_},
+                           settings_);
   disk_stall_watch_ = std::make_unique<DiskStallWatch>(
       DiskStallWatch::Parts{*committer_, *read_pool_, *store_disk_, health_});
   storage_watch_ = std::make_unique<StorageWatch>(StorageWatch::Parts{

@@ -57,6 +57,7 @@ void encode_head(const raft::Message& message, proto::RaftMessage& out) {
   out.set_lease_ms(message.lease_ms);
   out.set_wants_commits(message.wants_commits);
   out.set_applied(message.applied.value);
+  out.set_needed_from(message.needed_from.value);
   out.clear_unheard();
   for (const raft::UnheardNode& unheard : message.unheard) {
     proto::UnheardNode& added = *out.add_unheard();
@@ -89,6 +90,7 @@ std::optional<raft::Message> decode_message(proto::RaftMessage& in) {
   message.lease_ms = in.lease_ms();
   message.wants_commits = in.wants_commits();
   message.applied = raft::Index(in.applied());
+  message.needed_from = raft::Index(in.needed_from());
   for (const proto::UnheardNode& unheard : in.unheard())
     message.unheard.push_back({unheard.node(), unheard.silence_ms(), unheard.refuses()});
   message.entries.reserve(static_cast<std::size_t>(in.entries_size()));

@@ -12,9 +12,9 @@
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
 #include "broker/peers/handlers.h"
+#include "broker/peers/snapshot_source.h"
 #include "broker/session/messages.h"
 #include "raft/message.h"
-#include "storage/index_runs.h"
 
 namespace warren::peers {
 
@@ -44,23 +44,13 @@ class Receiver {
   virtual void on_peer(NodeId node, PeerEvent event) = 0;
 };
 
-enum class EntryList : std::uint8_t {
-  of_snapshot,  // at least those that the durable snapshot or any later one names
-  required,     // those that the state names now, and that a replica must therefore have
-};
-// Any thread. The answer is nullopt if the replica is gone, or its state is being replaced.
-using ListEntries =
-    std::function<void(EntryList, std::function<void(std::optional<storage::IndexRuns>)>)>;
-
 struct SnapshotJob {
   GroupId group;
   raft::Term term;
   raft::MemberId to;
-  bool may_leave_out = false;  // may omit entries that an earlier snapshot delivered
   std::function<void(raft::Index index, bool ok)> sent;  // called on any thread
   std::string to_name = {};                              // only for the log
-  bool state_only = false;  // the receiver has all entries, or refuses the snapshot
-  ListEntries list_entries = {};
+  WithSnapshotSource with_source = {};
 };
 
 // A member, which may be this node, or whichever node listens at an address.

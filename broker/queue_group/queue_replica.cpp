@@ -8,13 +8,18 @@
 
 namespace warren::queue_group {
 
-Result<void> QueueReplica::restore(
-    const std::function<Result<void>(raft_group::GroupState&)>& load) {
+std::unique_ptr<raft_group::GroupState> QueueReplica::make_state() const {
+  return std::make_unique<QueueState>(setting_.config.segment_span, setting_.config.parts,
+                                      setting_.config.index_gauge);
+}
+
+std::unique_ptr<raft_group::GroupState> QueueReplica::replace_state(
+    std::unique_ptr<raft_group::GroupState> state) {
   if (watcher_ != nullptr) watcher_->on_restored();
   applied_ = {};
-  state_ = std::make_unique<QueueState>(setting_.config.segment_span, setting_.config.parts);
-  if (auto loaded = load(*state_); !loaded) return loaded;
-  return state_->on_restored();
+  std::unique_ptr<raft_group::GroupState> former = std::move(state_);
+  state_.reset(static_cast<QueueState*>(state.release()));
+  return former;
 }
 
 Result<void> QueueReplica::apply(const raft::Entry& entry) {
@@ -49,11 +54,6 @@ void QueueReplica::find_light_publishers(const QueueApplied& applied, BootTime n
     if (is_flood(batch.bytes, batch.messages)) floods_until = now + publisher_memory;
     if (now >= floods_until) light_publishers_->on_publish(now);
   }
-}
-
-void QueueReplica::for_each_named(EntryIndex through,
-                                  const std::function<void(EntryIndex)>& visit) const {
-  state_->machine().live_entries().for_each(through, visit);
 }
 
 raft_group::EntryReader QueueReplica::reader() {

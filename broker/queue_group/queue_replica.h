@@ -33,13 +33,20 @@ class QueueReplica final : public raft_group::Replica {
       : id_(id), ports_(ports), setting_(setting) {}
 
   QueueState& state() override { return *state_; }
-  Result<void> restore(const std::function<Result<void>(raft_group::GroupState&)>& load) override;
+  std::unique_ptr<raft_group::GroupState> make_state() const override;
+  std::unique_ptr<raft_group::GroupState> replace_state(
+      std::unique_ptr<raft_group::GroupState> state) override;
   Result<void> apply(const raft::Entry& entry) override;
   bool on_applied(BootTime now, raft_group::IndexRanges& dead) override;
 
   bool names(EntryIndex entry) const override { return !state_->entry_dead(entry); }
-  void for_each_named(EntryIndex through,
-                      const std::function<void(EntryIndex)>& visit) const override;
+  void for_each_named(EntryIndex after,
+                      const std::function<bool(EntryIndex)>& visit) const override {
+    state_->machine().live_entries().for_each(after, visit);
+  }
+  std::uint64_t stored_messages() const override {
+    return state_->machine().live_entries().all_references();
+  }
   raft_group::EntryReader reader() override;
 
   void lead(Term term, Stamp begin, BootTime now) override;
@@ -83,8 +90,8 @@ class QueueReplica final : public raft_group::Replica {
   const GroupId id_;
   raft_group::Ports& ports_;
   const LeaderSetting& setting_;
-  std::unique_ptr<QueueState> state_ =
-      std::make_unique<QueueState>(setting_.config.segment_span, setting_.config.parts);
+  std::unique_ptr<QueueState> state_ = std::make_unique<QueueState>(
+      setting_.config.segment_span, setting_.config.parts, setting_.config.index_gauge);
   QueueApplied applied_;                 // accumulated since the last on_applied()
   std::shared_ptr<QueueLeader> leader_;  // shared, because a read may complete after the term
   ReplicaWatcher* watcher_ = nullptr;

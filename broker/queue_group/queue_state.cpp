@@ -282,8 +282,10 @@ class BatchRun {
 
 }  // namespace
 
-QueueState::QueueState(std::uint64_t segment_span, const PartTypes& parts)
-    : queue_parts_(segment_span), replicated_parts_(parts, {machine_, segment_span}) {
+QueueState::QueueState(std::uint64_t segment_span, const PartTypes& parts, IndexGauge gauge)
+    : queue_parts_(segment_span),
+      replicated_parts_(parts, {machine_, segment_span}),
+      index_meter_(std::move(gauge)) {
   machine_.streams().pages().store().set_page_rows(segment_span);
   machine_.set_index_factory([this](queue::QueueRecord& record, queue::BodyReferences& bodies) {
     return replicated_parts_.make_index(record, bodies);
@@ -349,6 +351,7 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
   for (; discarded < applied.queues.discarded_copies.size(); ++discarded)
     queue_parts_.on_removing(machine_, applied.queues.discarded_copies[discarded]);
   if (entry->forget_removed) machine_.forget_removed(entry->forget_removed);
+  index_meter_.follow(machine_, 0);
   if (slot == 0 || contents->messages.size() < slot) return {};
   contents->bytes += contents->messages.size() * sizeof(queue::Content);
   applied.contents.emplace_back(index, std::move(contents));
@@ -441,6 +444,7 @@ Result<void> QueueState::restore(const std::string& key, const std::string& octe
   }
   if (key != "g") {
     if (!queue_parts_.restore(key, octets, machine_)) return malformed_state("queue in a snapshot");
+    index_meter_.follow(machine_, queue_parts_.waiting_bytes());
     return {};
   }
   ByteReader in(octets);

@@ -9,6 +9,7 @@
 #include "broker/queue/state/machine.h"
 #include "broker/queue_group/codec/command_codec.h"
 #include "broker/queue_group/entry_contents.h"
+#include "broker/queue_group/index_meter.h"
 #include "broker/queue_group/parts/part_set.h"
 #include "broker/queue_group/queue_parts.h"
 #include "broker/raft_group/group_state.h"
@@ -35,7 +36,8 @@ struct QueueApplied {
 class QueueState final : public raft_group::GroupState {
  public:
   QueueState() : QueueState(QueueParts::default_span) {}
-  explicit QueueState(std::uint64_t segment_span, const PartTypes& parts = {});
+  explicit QueueState(std::uint64_t segment_span, const PartTypes& parts = {},
+                      IndexGauge gauge = {});
   QueueState(const QueueState&) = delete;
   QueueState& operator=(const QueueState&) = delete;
 
@@ -67,9 +69,7 @@ class QueueState final : public raft_group::GroupState {
   }
   std::string_view damage() override { return machine_.streams().pages().store().damage(); }
   void on_snapshot_durable() override { machine_.streams().pages().store().on_snapshot_durable(); }
-
-  // Call after the last restore(). Fails if a part is missing.
-  Result<void> on_restored();
+  Result<void> on_restored() override;
 
  private:
   std::vector<raft_group::StatePart> digested_parts() const override {
@@ -84,6 +84,7 @@ class QueueState final : public raft_group::GroupState {
   queue::Machine machine_;
   QueueParts queue_parts_;
   PartSet replicated_parts_;
+  IndexMeter index_meter_;
 };
 
 }  // namespace warren::queue_group

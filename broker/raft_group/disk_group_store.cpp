@@ -15,6 +15,7 @@ DiskGroupStore::DiskGroupStore(storage::Database& database, storage::Committer& 
                                std::function<void(std::uint64_t)> written, std::size_t cache_bytes)
     : database_(database),
       committer_(committer),
+      pool_(pool),
       post_(post),
       log_(database, committer, pool, std::move(post), std::move(written), cache_bytes) {}
 
@@ -48,6 +49,16 @@ void DiskGroupStore::read_entries(raft::GroupId group, std::vector<raft::Index> 
     };
   };
   log_.read_entries_async(group, std::move(indexes), std::move(digest), storage::EntryData::lent);
+}
+
+void DiskGroupStore::run_in_background(raft::GroupId, BackgroundJob job) {
+  pool_.submit_background(
+      [post = post_, job = std::move(job)](storage::Database&) { post(job()); });
+}
+
+std::optional<StagedEntries> DiskGroupStore::staged(raft::GroupId group) const {
+  return log_.staged(group).transform(
+      [](const storage::Staged& one) { return StagedEntries{one.through, one.cluster_id}; });
 }
 
 void DiskGroupStore::release_reads(raft::GroupId group, const storage::ReadEntry& read) {

@@ -1,6 +1,7 @@
 // DiskGroupStore: GroupStore over the node's RocksDB. One a reactor, on it. Design §2.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -48,6 +49,11 @@ class DiskGroupStore final : public GroupStore {
   // `reader` is called again for each of them, by release_reads().
   void read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
                     EntryReader reader) override;
+  void run_in_background(raft::GroupId group, BackgroundJob job) override;
+  bool is_short_of_space() const override { return is_short_of_space_.load(); }
+  void set_short_of_space(bool is_short) { is_short_of_space_ = is_short; }  // any thread
+  std::optional<StagedEntries> staged(raft::GroupId group) const override;
+  void discard_staged(raft::GroupId group) override { log_.discard_staged(group); }
   BootTime read_age() const override { return database_.read_watch().age(); }
   void write_snapshot(raft::GroupId group, const raft::SnapshotMeta& meta,
                       std::vector<StatePart> parts, std::function<void()> done) override;
@@ -73,9 +79,11 @@ class DiskGroupStore final : public GroupStore {
  private:
   storage::Database& database_;
   storage::Committer& committer_;
+  storage::ReadPool& pool_;
   const storage::Post post_;
   storage::GroupLog log_;
   PartSource spare_parts_;
+  std::atomic<bool> is_short_of_space_{false};
   // Kept until durable: dropping a writer abandons its snapshot.
   std::map<raft::GroupId, std::unique_ptr<storage::SnapshotWriter>> writers_;
   std::multimap<std::pair<raft::GroupId, raft::Index>, EntryReader> held_;

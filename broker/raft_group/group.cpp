@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t max_early_messages = 4096;
 constexpr Milliseconds raft_tick_time{10};
+constexpr Milliseconds held_report_lifetime{2000};
 
 Milliseconds heartbeat_interval(const raft::Config& config) {
   return config.heartbeat_ticks * raft_tick_time;
@@ -105,6 +106,7 @@ void Group::apply_entry(const raft::Entry& entry, BootTime now) {
   if (suspend_if_damaged()) return;
   snapshots_.on_entry(entry);
   meter_.on_applied(entry.index, now);
+  meter_.on_entry_size(raft::uncompressed_size(entry));
 }
 
 // The replica continues as after a start with a damaged snapshot. Its log is intact.
@@ -274,8 +276,11 @@ void Group::read_lease(const raft::Message& message, BootTime now) {
 }
 
 void Group::write_progress(raft::Message& message) const {
-  if (message.kind == raft::MessageKind::heartbeat_request)
+  if (message.kind == raft::MessageKind::heartbeat_request) {
     message.applied = raft::Index(replica_.state().applied().value);
+    message.needed_from = snapshots_.kept_log().needed_from();
+  }
+  if (message.kind == raft::MessageKind::heartbeat_reply) message.needed_from = held().next();
   if (message.kind == raft::MessageKind::heartbeat_reply ||
       message.kind == raft::MessageKind::append_reply)
     message.wants_commits = has_readers_;
@@ -286,8 +291,12 @@ void Group::write_progress(raft::Message& message) const {
 }
 
 void Group::read_progress(const raft::Message& message, BootTime now) {
-  if (message.kind == raft::MessageKind::heartbeat_request && message.term >= status_.term)
+  if (message.kind == raft::MessageKind::heartbeat_request && message.term >= status_.term) {
     lag_.on_heartbeat(EntryIndex(message.applied.value), replica_.state().applied(), now);
+    snapshots_.on_leader_needs(message.needed_from);
+  }
+  if (message.kind == raft::MessageKind::heartbeat_reply && message.term == status_.term)
+    held_[message.from] = {message.needed_from, now};
   // A suspended replica may be the only one that can be elected. It passes its log on, and leaves.
   if (message.kind == raft::MessageKind::heartbeat_reply && is_suspended() && !message.reject &&
       message.term == status_.term)
@@ -333,6 +342,7 @@ void Group::continue_handover(BootTime now) {
 void Group::tick(BootTime now) {
   suspend_if_damaged();
   suspension_.tick(now);
+  std::erase_if(held_, [&](const auto& one) { return now - one.second.at > held_report_lifetime; });
   if (const auto time = time_.to_keep(context_.config.boot_id, now))
     context_.store.keep_time(id_, *time);
   if (const raft::Index applied(replica_.state().applied().value);
@@ -368,41 +378,6 @@ BootTime Group::next_deadline() const {
   if (replica_.leads())
     return std::min(replica_.next_deadline(), handover_ ? handover_->deadline : never);
   return waits_for_time() ? BootTime(0) : never;
-}
-
-bool Group::begin_install(const raft::SnapshotMeta& meta) {
-  // A local snapshot that is being written finishes soon, and the leader retries.
-  if (has_snapshot_under_way() || !suspension_.takes_snapshots()) return false;
-  if (context_.driver.begin_restore(id_, meta)) {
-    installing_ = Install::with_log;
-  } else if (is_suspended() && meta.index >= suspension_.current()->step.index) {
-    const raft::Status status = context_.driver.status(id_);
-    if (meta.index <= status.applied && !status.diverged) installing_ = Install::state_only;
-  }
-  return installing_ != Install::none;
-}
-
-void Group::finish_install(const raft::SnapshotMeta& meta, BootTime now) {
-  stop_leading();
-  suspension_.attempt({meta.index, meta.term, true}, [&] {
-    const Result<void> restored = snapshots_.restore(meta);
-    CHECK(restored.has_value(), "group {}: the installed snapshot cannot be read: {}", id_.value,
-          restored.error().text);
-    return true;
-  });
-  suspension_.end();
-  no_op_term_ = raft::Term();
-  time_.on_applied(replica_.state().stamp(), now);
-  if (std::exchange(installing_, Install::none) == Install::with_log)
-    return context_.driver.restore_snapshot(id_, meta);
-  context_.driver.replay_after(id_, meta.index);
-}
-
-// A reset that was ignored during the install is found again.
-void Group::cancel_install() {
-  if (std::exchange(installing_, Install::none) == Install::with_log)
-    return context_.driver.cancel_restore(id_);
-  context_.driver.replay_after(id_, suspension_.current()->step.index);
 }
 
 raft::ProposeResult Group::propose(std::shared_ptr<const std::string> entry) {

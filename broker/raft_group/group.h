@@ -2,8 +2,10 @@
 // starts and stops leading. Owned by a GroupSet, on its reactor.
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -75,7 +77,8 @@ class Group final : private Ports {
   // So are the delivery leases, and the voters' reports about them and about unheard nodes.
   void write_lease(raft::Message& message, BootTime now) const;
   void read_lease(const raft::Message& message, BootTime now);
-  // And so are the leader's applied index, and whether a follower has readers.
+  // And so are the leader's applied index, which entries a member needs, and whether it has
+  // readers.
   void write_progress(raft::Message& message) const;
   void read_progress(const raft::Message& message, BootTime now);
 
@@ -113,10 +116,24 @@ class Group final : private Ports {
   // A planned transfer of leadership. Returns false if it cannot start.
   bool hand_over(raft::MemberId to, BootTime now);
 
+  // The last index up to which the follower holds all live entries, by its own recent report.
+  // Nothing if it is silent, or runs 0.5.0, which reports none.
+  std::optional<raft::Index> held_by(raft::MemberId member) const;
+  bool has_heard(raft::MemberId member) const { return held_.contains(member); }
+  raft::Index applied() const;  // by Raft, even if a suspended replica has ignored the entries
+
+  // Returns true if the leader of `term` may stage the live entries above `after`.
+  bool may_stage(raft::Term term, std::uint64_t cluster_id, raft::Index after);
   // A snapshot from the leader replaces the stored state between begin_install() and
-  // finish_install(). begin_install() returns false if that is not possible now.
-  bool begin_install(const raft::SnapshotMeta& meta);
-  void finish_install(const raft::SnapshotMeta& meta, BootTime now);
+  // finish_install(). begin_install() returns false if that is not possible now. With `cluster_id`,
+  // all of the snapshot's entries must have been staged.
+  bool begin_install(const raft::SnapshotMeta& meta, std::optional<std::uint64_t> cluster_id);
+  // Call it once the store has switched to the snapshot. It loads the state in the background, and
+  // `loaded` must pass that to finish_install().
+  using Loaded = std::function<void(std::unique_ptr<GroupState>)>;
+  void load_install(const raft::SnapshotMeta& meta, Loaded loaded);
+  void finish_install(const raft::SnapshotMeta& meta, std::unique_ptr<GroupState> state,
+                      BootTime now);
   void cancel_install();
   bool has_snapshot_under_way() const {
     return installing_ != Install::none || snapshots_.writing();
@@ -124,6 +141,7 @@ class Group final : private Ports {
 
   Replica& replica() const { return replica_; }
   const GroupMeter& meter() const { return meter_; }
+  Snapshots& snapshots() { return snapshots_; }
   const Snapshots& snapshots() const { return snapshots_; }
 
  private:
@@ -148,6 +166,11 @@ class Group final : private Ports {
     BootTime deadline;  // `never` once Raft's transfer has started
   };
 
+  struct HeldReport {
+    raft::Index needed_from;  // see raft::Message
+    BootTime at;
+  };
+
   void apply_entry(const raft::Entry& entry, BootTime now);
   void reset(const raft::Entry& entry, BootTime now);
   bool is_damaged() const { return !replica_.state().damage().empty(); }
@@ -159,6 +182,8 @@ class Group final : private Ports {
   bool waits_for_time() const;
   void try_to_lead(Now now);
   void refuse(const session::ToHost& message);
+  raft::Index held() const;
+  void discard_unusable_staging(std::optional<std::uint64_t> cluster_id);
 
   const raft::GroupId id_;
   const GroupContext& context_;
@@ -170,6 +195,7 @@ class Group final : private Ports {
   AnsweredRounds rounds_;
   GrantedLeases leases_;
   VoterReports reports_;
+  std::map<raft::MemberId, HeldReport> held_;
   std::optional<Handover> handover_;
   GroupTime time_;
   TimeInquiry inquiry_;  // used after an election, until the group's time is known

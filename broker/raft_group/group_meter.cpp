@@ -34,6 +34,14 @@ void GroupMeter::on_applied(raft::Index index, BootTime now) {
   }
 }
 
+void GroupMeter::on_entry_size(std::uint64_t bytes) {
+  constexpr std::uint64_t most_entries = 8192;
+  entry_bytes_ += bytes;
+  if (++entries_ < most_entries) return;
+  entries_ /= 2;
+  entry_bytes_ /= 2;
+}
+
 BootTime GroupMeter::since_majority(BootTime now) const {
   return is_majority_ ? BootTime(0) : now - std::min(majority_at_, now);
 }

@@ -24,6 +24,10 @@ class GroupMeter {
   // `led_at` is the value of Ports::led_at.
   void end_turn(std::optional<BootTime> led_at, BootTime now);
   void on_applied(raft::Index index, BootTime now);
+  void on_entry_size(std::uint64_t bytes);  // of each applied entry
+
+  // The mean size of the last few thousand applied entries; 0 before the first.
+  std::uint64_t mean_entry_bytes() const { return entries_ == 0 ? 0 : entry_bytes_ / entries_; }
 
   // The number of terms in which this member has known a leader since it started.
   std::uint64_t elections() const { return elections_; }
@@ -47,6 +51,7 @@ class GroupMeter {
   std::deque<Proposed> proposed_;  // bounded by Raft's limit on uncommitted entries
   metrics::Histogram commit_times_ns_;
   BootTime last_commit_time_{};
+  std::uint64_t entries_ = 0, entry_bytes_ = 0;
 };
 
 }  // namespace warren::raft_group

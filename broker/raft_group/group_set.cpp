@@ -192,6 +192,8 @@ void GroupSet::send_snapshot(raft::GroupId group, raft::Term term, raft::MemberI
 void GroupSet::on_snapshot_sent(raft::GroupId group, raft::MemberId to, raft::Index index,
                                 bool ok) {
   sending_.extract(group);
+  if (Group* found = find(GroupId(group.value)))
+    found->snapshots().kept_log().end_transfer(to, ok ? std::optional(index) : std::nullopt);
   driver_.on_snapshot_sent(group, to, index, ok);
 }
 

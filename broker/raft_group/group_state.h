@@ -35,6 +35,8 @@ class GroupState {
   virtual std::vector<StatePart> parts() const = 0;
   // Into an empty state; parts in the order of their keys, or in that of parts().
   virtual Result<void> restore(const std::string& key, const std::string& octets) = 0;
+  // Call it after the last restore(). Fails if a part is missing.
+  virtual Result<void> on_restored() { return {}; }
   // A state may drop from memory what its durable snapshot has, and read it again with `reader`.
   // It keeps the parts that were restored or became durable before the first call.
   virtual void read_parts_with(const PartReader& /*reader*/) {}

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/base/clock.h"
@@ -26,6 +27,15 @@ struct EntryRange {
 
 // Gets entries off the reactor, and decodes them there. What it returns runs on the reactor.
 using EntryReader = std::function<std::function<void()>(std::vector<storage::ReadEntry>)>;
+
+// Runs off the reactor. What it returns runs on the reactor.
+using BackgroundJob = std::function<std::function<void()>()>;
+
+// The live entries that leaders have sent ahead of a snapshot.
+struct StagedEntries {
+  raft::Index through;
+  std::optional<std::uint64_t> cluster_id;  // the sender's; 0.5.0 names none
+};
 
 class GroupStore {
  public:
@@ -48,6 +58,11 @@ class GroupStore {
   // The entries' data may be lent: see storage::ReadEntry.
   virtual void read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
                             EntryReader reader) = 0;
+  // For long work that no client waits for.
+  virtual void run_in_background(raft::GroupId group, BackgroundJob job) {
+    read_entries(group, {}, [job = std::move(job)](const auto&) { return job(); });
+  }
+  virtual bool is_short_of_space() const { return false; }
   // How long the node's oldest read of the disk has made no progress, on any thread.
   virtual BootTime read_age() const { return {}; }
 
@@ -58,6 +73,7 @@ class GroupStore {
   // with all parts now.
   virtual bool take_rewrite_request(raft::GroupId) { return false; }
   // visit(key, octets) for each part of the durable snapshot, in order of key. An error: damaged.
+  // A background job may call this and part_reader().
   virtual Result<void> load_snapshot(
       raft::GroupId group,
       const std::function<Result<void>(const std::string&, const std::string&)>& visit) = 0;
@@ -65,6 +81,10 @@ class GroupStore {
   virtual std::set<std::string> part_keys(raft::GroupId) { return {}; }
   // Returns null if this store cannot read single parts.
   virtual PartReader part_reader(raft::GroupId) { return nullptr; }
+
+  // The store discards them itself when the log is written, and when the replica abstains.
+  virtual std::optional<StagedEntries> staged(raft::GroupId) const { return std::nullopt; }
+  virtual void discard_staged(raft::GroupId) {}
 
   // The replica abstains after a restart too, until clear_abstain.
   virtual void set_abstain(raft::GroupId group) = 0;

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <iterator>
 #include <map>
 #include <vector>
 
 #include "broker/raft_group/group_store.h"
+#include "storage/index_runs.h"
 
 namespace warren::raft_group {
 
@@ -29,10 +31,10 @@ class IndexRanges {
     for (const auto& [first, last] : other.runs_)
       add(first, last);
   }
-  // Takes out everything below `end`.
-  std::vector<EntryRange> take_below(std::uint64_t end) {
+  // Takes out what is below `end`, in at most `most` ranges.
+  std::vector<EntryRange> take_below(std::uint64_t end, std::size_t most = SIZE_MAX) {
     std::vector<EntryRange> taken;
-    while (!runs_.empty() && runs_.begin()->first < end) {
+    while (taken.size() < most && !runs_.empty() && runs_.begin()->first < end) {
       auto [first, last] = *runs_.begin();
       runs_.erase(runs_.begin());
       taken.push_back({raft::Index(first), raft::Index(std::min(last, end - 1))});
@@ -40,6 +42,17 @@ class IndexRanges {
     }
     return taken;
   }
+  // Returns the parts of the runs that lie in `window`.
+  storage::IndexRuns within(storage::IndexRange window) const {
+    storage::IndexRuns found;
+    auto at = runs_.upper_bound(window.first.value);
+    if (at != runs_.begin() && std::prev(at)->second >= window.first.value) --at;
+    for (; at != runs_.end() && at->first <= window.last.value; ++at)
+      found.push_back({std::max(raft::Index(at->first), window.first),
+                       std::min(raft::Index(at->second), window.last)});
+    return found;
+  }
+  std::size_t size() const { return runs_.size(); }  // of runs
   bool empty() const { return runs_.empty(); }
   void clear() { runs_.clear(); }
 

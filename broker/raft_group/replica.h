@@ -2,7 +2,9 @@
 // catalog and the queue groups implement it; Group drives it. On the group's reactor.
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <memory>
 
 #include "broker/base/clock.h"
 #include "broker/base/result.h"
@@ -19,8 +21,10 @@ class Replica {
   virtual ~Replica() = default;
 
   virtual GroupState& state() = 0;
-  // Resets to an empty state, which `load` fills from the durable snapshot.
-  virtual Result<void> restore(const std::function<Result<void>(GroupState&)>& load) = 0;
+  // Returns an empty state, which any one thread may fill.
+  virtual std::unique_ptr<GroupState> make_state() const = 0;
+  // Returns the former state, which any thread may destroy. REQUIRES: make_state() has made it.
+  virtual std::unique_ptr<GroupState> replace_state(std::unique_ptr<GroupState> state) = 0;
   // Fails if this version cannot read the entry.
   virtual Result<void> apply(const raft::Entry& entry) = 0;
   // Called once after each series of apply() calls. Adds the entries that the state no longer
@@ -30,8 +34,10 @@ class Replica {
   // True if the state references the entry. Such entries are kept even after a snapshot covers
   // them.
   virtual bool names(EntryIndex) const { return false; }
-  virtual void for_each_named(EntryIndex /*through*/,
-                              const std::function<void(EntryIndex)>&) const {}
+  // Visits those above `after`, in order, until `visit` returns false.
+  virtual void for_each_named(EntryIndex /*after*/, const std::function<bool(EntryIndex)>&) const {}
+  // How many messages the state lists. A snapshot's size is in proportion to it.
+  virtual std::uint64_t stored_messages() const { return 0; }
   virtual EntryReader reader() { return nullptr; }
 
   // Starts leading once the no-op of `term` is applied. `begin` is the group's current time.

@@ -1,18 +1,17 @@
 #include "broker/raft_group/snapshots.h"
 
 #include <algorithm>
-#include <iterator>
 #include <set>
 #include <string>
 #include <utility>
-
-#include "broker/base/check.h"
 
 namespace warren::raft_group {
 
 namespace {
 
 constexpr std::uint64_t quiet_log_bytes = 64u << 10;  // a group is idle up to this much new log
+// Each run of settled entries in a long log takes memory until it is deleted.
+constexpr std::size_t most_kept_settled_runs = 256u << 10;
 
 // A damaged part can be rewritten only from memory. The only replica of a group therefore keeps all
 // its parts there, since it has nobody to copy the group from.
@@ -34,35 +33,50 @@ Snapshots::Snapshots(raft::GroupId group, const SnapshotConfig& config, GroupSto
 }
 
 Result<void> Snapshots::restore(const raft::SnapshotMeta& meta) {
-  auto loaded = replica_.restore([&](GroupState& state) {
-    let_parts_leave_memory(state, meta.configuration, store_.part_reader(group_));
-    return store_.load_snapshot(group_, [&](const std::string& key, const std::string& bytes) {
-      return state.restore(key, bytes);
-    });
-  });
-  if (!loaded) return loaded;
+  std::unique_ptr<GroupState> state = replica_.make_state();
+  Result<void> loaded = load(meta, *state);
+  if (loaded) adopt(meta, std::move(state));
+  return loaded;
+}
+
+Result<void> Snapshots::load(const raft::SnapshotMeta& meta, GroupState& state) const {
+  let_parts_leave_memory(state, meta.configuration, store_.part_reader(group_));
+  const Result<void> loaded = store_.load_snapshot(
+      group_,
+      [&](const std::string& key, const std::string& bytes) { return state.restore(key, bytes); });
+  return loaded ? state.on_restored() : loaded;
+}
+
+std::unique_ptr<GroupState> Snapshots::adopt(const raft::SnapshotMeta& meta,
+                                             std::unique_ptr<GroupState> state) {
+  std::unique_ptr<GroupState> former = replica_.replace_state(std::move(state));
   was_reset_ = false;
   unreferenced_ = {};
-  checkpoints_.clear();
+  kept_.restart(meta.index, log_bytes_);
   applied_term_ = meta.term;
   last_.index = meta.index;
   last_.log_bytes = log_bytes_;
-
-  std::uint64_t next = 1;
-  replica_.for_each_named(EntryIndex(meta.index.value), [&](EntryIndex live) {
-    if (live.value > next) unreferenced_.by_durable.add(next, live.value - 1);
-    next = live.value + 1;
-  });
-  if (next <= meta.index.value) unreferenced_.by_durable.add(next, meta.index.value);
-  // A crash may have lost the deletion after a compaction, and an idle group writes no snapshot
-  // that would repeat it.
+  sweep_ = {raft::Index(), meta.index};
+  sweep();
   delete_below_log();
-  return {};
+  return former;
+}
+
+// Entries were settled while the replica was away. Also, a crash may have lost the deletion after a
+// compaction, and an idle group writes no snapshot that would repeat it.
+void Snapshots::sweep() {
+  if (sweep_.done >= sweep_.end) return;
+  const Window window = snapshot_entries(sweep_.done, sweep_.end);
+  for (const storage::IndexRange& run :
+       storage::difference_of({{sweep_.done.next(), window.through}}, window.entries))
+    unreferenced_.by_durable.add(run.first.value, run.last.value);
+  sweep_.done = window.through;
 }
 
 void Snapshots::reset(raft::Index through) {
-  CHECK(replica_.restore([](GroupState&) { return Result<void>(); }).has_value());
+  replica_.replace_state(replica_.make_state());
   if (through != raft::Index()) unreferenced_.by_state.add(1, through.value);
+  sweep_ = {};
   was_reset_ = true;
 }
 
@@ -78,31 +92,41 @@ void Snapshots::on_entry(const raft::Entry& entry) {
 }
 
 void Snapshots::tick(const raft::Status& status, BootTime now) {
+  sweep();
+  delete_below_log();
   if (last_.writing) return;
-  if (last_.log_is_due && now - last_.at >= config_.follower_patience) compact_quiet_log();
+  // An idle group writes no further snapshot that would compact the log covered by the last one.
+  if (last_.log_is_due && now - std::max(last_.at, compacted_at_) >= config_.follower_patience) {
+    compacted_at_ = now;
+    compact(log_bytes_since() <= quiet_log_bytes);
+    last_.log_is_due = kept_.needed_from() != raft::Index();
+  }
   if (!status.configuration_committed) return;
   // A rewrite request may predate this replica, which may not have applied anything yet.
   const bool all_parts = last_.index != raft::Index() && store_.take_rewrite_request(group_);
   if (all_parts || is_due(now)) write(status.configuration, all_parts, now);
 }
 
-storage::IndexRuns Snapshots::named_entries() const {
+storage::IndexRuns Snapshots::named_entries(raft::Index after, std::size_t most) const {
   storage::IndexRuns named;
-  replica_.for_each_named(replica_.state().applied(), [&](EntryIndex entry) {
+  replica_.for_each_named(EntryIndex(after.value), [&](EntryIndex entry) {
     storage::add_run(named, {raft::Index(entry.value), raft::Index(entry.value)});
+    return --most > 0;
   });
   return named;
 }
 
-storage::IndexRuns Snapshots::snapshot_entries() const {
-  IndexRanges settled = unreferenced_.by_state;
-  settled.add(unreferenced_.by_written);
-  storage::IndexRuns others;
-  for (const EntryRange& range : settled.take_below(UINT64_MAX))
-    others.push_back({range.first, range.last});
+Snapshots::Window Snapshots::snapshot_entries(raft::Index after, raft::Index limit) const {
+  const storage::IndexRuns named = named_entries(after, config_.entries_at_once);
+  const storage::IndexRange window{after.next(),
+                                   named.empty() ? limit : std::min(limit, named.back().last)};
   const raft::Index applied(replica_.state().applied().value);
-  return storage::union_of(storage::union_of(others, {{applied.next(), storage::highest_index}}),
-                           named_entries());
+  const storage::IndexRuns unapplied{{applied.next(), storage::highest_index}};
+  const storage::IndexRuns settled = storage::union_of(unreferenced_.by_state.within(window),
+                                                       unreferenced_.by_written.within(window));
+  return {storage::union_of(
+              settled, storage::intersection_of(storage::union_of(named, unapplied), {window})),
+          window.last};
 }
 
 bool Snapshots::is_due(BootTime now) const {
@@ -115,7 +139,6 @@ bool Snapshots::is_due(BootTime now) const {
 
 void Snapshots::write(const raft::Configuration& members, bool all_parts, BootTime now) {
   const raft::Index index(replica_.state().applied().value);
-  if (checkpoints_.empty()) checkpoints_.emplace_back(last_.index.value, last_.log_bytes);
   last_ = {.index = index, .log_bytes = log_bytes_, .at = now, .writing = true};
   unreferenced_.by_written = std::exchange(unreferenced_.by_state, {});
   const raft::SnapshotMeta meta{index, applied_term_, members};
@@ -150,47 +173,27 @@ void Snapshots::on_durable() {
   last_.log_is_due = true;
   replica_.state().on_snapshot_durable();
   unreferenced_.by_durable.add(std::exchange(unreferenced_.by_written, {}));
-  checkpoints_.emplace_back(last_.index.value, last_.log_bytes);
-  compact();
+  kept_.on_snapshot(last_.index, last_.log_bytes);
+  compact(false);
 }
 
-// An idle group writes no further snapshot that would compact the log covered by the last one. In a
-// busy group a follower keeps its log: if it becomes leader, it needs that log for members that
-// were briefly unreachable.
-void Snapshots::compact_quiet_log() {
-  last_.log_is_due = false;
-  if (checkpoints_.empty()) return;
-  if (!readers_().leads) {
-    if (log_bytes_ - last_.log_bytes > quiet_log_bytes) return;
-    checkpoints_.erase(checkpoints_.begin(), std::prev(checkpoints_.end()));
-  }
-  compact();
-}
-
-// A leader keeps the log back to its slowest follower, up to a byte limit; followers further behind
-// get the snapshot. A follower keeps everything after the previous snapshot.
-void Snapshots::compact() {
+void Snapshots::compact(bool is_idle) {
   const LogReaders readers = readers_();
-  const std::uint64_t snapshot = checkpoints_.back().first;
-  std::uint64_t unwanted = snapshot;  // the highest index that nobody needs as log
-  // A member that is unreachable or is receiving a snapshot can resume from the log if enough of it
-  // is kept.
-  for (const raft::MemberProgress& member : readers.followers)
-    unwanted =
-        member.recently_active && !member.in_snapshot ? std::min(unwanted, member.match.value) : 0;
-  if (!readers.leads && checkpoints_.size() > 1)
-    unwanted = checkpoints_[checkpoints_.size() - 2].first;
-  const std::uint64_t retained =
-      std::min(config_.retain_bytes, config_.retain_bytes_in_all / readers.groups);
-  while (checkpoints_.back().second - checkpoints_.front().second > retained)
-    checkpoints_.pop_front();
-  const raft::Index first(std::clamp(unwanted, checkpoints_.front().first, snapshot) + 1);
+  KeptLog::Limits limits{
+      .short_log = std::min(config_.retain_bytes, config_.retain_bytes_in_all / readers.groups),
+      .is_idle = is_idle};
+  if (!store_.is_short_of_space() && unreferenced_.by_durable.size() < most_kept_settled_runs)
+    limits.long_log =
+        std::max(limits.short_log, config_.retain_bytes_per_message * replica_.stored_messages());
+  const raft::Index first = kept_.plan(readers, limits);
   if (first > store_.first(group_)) store_.compact(group_, first);
   delete_below_log();
 }
 
 void Snapshots::delete_below_log() {
-  const auto ranges = unreferenced_.by_durable.take_below(store_.first(group_).value);
+  if (unreferenced_.by_durable.empty()) return;
+  const auto ranges =
+      unreferenced_.by_durable.take_below(store_.first(group_).value, config_.entries_at_once);
   if (!ranges.empty()) store_.delete_entries(group_, ranges);
 }
 

@@ -2,16 +2,16 @@
 // Owned by its Group; pure if the store is.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
-#include <utility>
+#include <memory>
 #include <vector>
 
 #include "broker/raft_group/group_store.h"
 #include "broker/raft_group/index_ranges.h"
+#include "broker/raft_group/kept_log.h"
 #include "broker/raft_group/replica.h"
-#include "raft/ready.h"
 #include "storage/index_runs.h"
 
 namespace warren::raft_group {
@@ -26,15 +26,12 @@ struct SnapshotConfig {
   // How much log is kept below a snapshot for slow followers: per group, and per lane.
   std::uint64_t retain_bytes = 64u << 20;
   std::uint64_t retain_bytes_in_all = 512u << 20;
+  // For a member that the log still reaches, it is this much for each stored message if that is
+  // more. Sending and loading a snapshot takes about as long as replaying so much log.
+  std::uint64_t retain_bytes_per_message = 32;
+  std::size_t entries_at_once = 16384;  // that are listed or deleted in one turn
   // This long after a snapshot, reachable followers are assumed to have all entries that it covers.
   Milliseconds follower_patience{5000};
-};
-
-// The members that may still need the log.
-struct LogReaders {
-  bool leads = false;
-  std::vector<raft::MemberProgress> followers;
-  std::size_t groups = 1;  // how many groups share SnapshotConfig::retain_bytes_in_all
 };
 
 class Snapshots {
@@ -44,6 +41,11 @@ class Snapshots {
 
   // Loads the durable snapshot, which `meta` describes, into the replica. Fails if it is damaged.
   Result<void> restore(const raft::SnapshotMeta& meta);
+  // The two halves of restore(). load() fills a state from Replica::make_state(), and may run in a
+  // background job. adopt() returns the former state.
+  Result<void> load(const raft::SnapshotMeta& meta, GroupState& state) const;
+  std::unique_ptr<GroupState> adopt(const raft::SnapshotMeta& meta,
+                                    std::unique_ptr<GroupState> state);
   // Empties the replica. It then needs no entry up to `through`, nor any part of its snapshot.
   void reset(raft::Index through);
   // True if the durable snapshot includes `index`. Otherwise one is written as soon as it can.
@@ -56,10 +58,19 @@ class Snapshots {
   bool writing() const { return last_.writing; }
   raft::Index index() const { return last_.index; }  // of the newest snapshot; 0 if there is none
   std::uint64_t log_bytes_since() const { return log_bytes_ - last_.log_bytes; }
-  // The entries that the state names. It takes time in proportion to their number.
-  storage::IndexRuns named_entries() const;
-  // At least the entries that the durable snapshot or any later one names.
-  storage::IndexRuns snapshot_entries() const;
+  // The first `most` entries above `after` that the state names.
+  storage::IndexRuns named_entries(raft::Index after, std::size_t most) const;
+  struct Window {
+    storage::IndexRuns entries;
+    raft::Index through;
+  };
+  // At least the entries above `after` that the durable snapshot or any later one names. The window
+  // ends at `limit`, or earlier if they are many. REQUIRES: after < limit.
+  Window snapshot_entries(raft::Index after, raft::Index limit) const;
+
+  KeptLog& kept_log() { return kept_; }
+  const KeptLog& kept_log() const { return kept_; }
+  void on_leader_needs(raft::Index from) { last_.log_is_due |= kept_.on_leader_needs(from); }
 
  private:
   bool is_due(BootTime now) const;
@@ -67,8 +78,8 @@ class Snapshots {
   void write_parts(const raft::SnapshotMeta& meta, std::vector<StatePart> parts);
   void delete_stored_parts(std::vector<StatePart>& parts) const;
   void on_durable();
-  void compact_quiet_log();
-  void compact();
+  void compact(bool is_idle);
+  void sweep();
   void delete_below_log();
 
   const raft::GroupId group_;
@@ -93,7 +104,11 @@ class Snapshots {
   struct {
     IndexRanges by_state, by_written, by_durable;
   } unreferenced_;
-  std::deque<std::pair<std::uint64_t, std::uint64_t>> checkpoints_;  // snapshot index, log_bytes_
+  KeptLog kept_;
+  BootTime compacted_at_{};  // when the log was last compacted without a snapshot
+  struct {
+    raft::Index done, end;
+  } sweep_;  // looks for the entries that a loaded snapshot does not name
 };
 
 }  // namespace warren::raft_group

@@ -17,6 +17,14 @@ Failure Suspension::failure_of(const Step& step) const {
   return {group_, step, 1, !step.is_snapshot && step.index > stored_last_};
 }
 
+std::function<void()> Suspension::guarded(const Step& step, std::function<void()> work) const {
+  return [records = records_, failure = failure_of(step), work = std::move(work)]() noexcept {
+    if (records != nullptr) records->on_crash(&failure);
+    work();
+    if (records != nullptr) records->on_crash(nullptr);
+  };
+}
+
 void Suspension::forget() {
   if (std::exchange(recorded_, std::nullopt)) records_->erase(group_);
 }

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -67,6 +68,8 @@ class Suspension {
     if (records_ != nullptr) records_->on_crash(nullptr);
     if (has_succeeded && failure.crashes > 1) forget();
   }
+  // Returns a function for any thread. A crash or an exception in it counts against the step.
+  std::function<void()> guarded(const Step& step, std::function<void()> work) const;
 
   // A crash between these calls counts against leading. They may be nested.
   void begin_leader_work();

@@ -25,6 +25,12 @@ class LogGrowth {
     sizes_.resize(index.value - first_.value);
     sizes_.push_back(static_cast<std::uint32_t>(bytes));
   }
+  // Returns 0 for an entry that has left the log.
+  std::size_t size_of(raft::Index index) const {
+    return index >= first_ && index < first_.next(sizes_.size())
+               ? sizes_[index.value - first_.value]
+               : 0;
+  }
   // Identifies the latest snapshot transfer of the store, or is 0 while there is none.
   void set_transfer(std::uint64_t transfer) {
     if (std::exchange(transfer_, transfer) != transfer) counted_.clear();

@@ -5,10 +5,8 @@
 #include <memory>
 #include <utility>
 
-#include "broker/catalog/level_features.h"
-#include "broker/catalog/levels.h"
 #include "broker/cluster/failures/suspended_leader.h"
-#include "broker/cluster/lane/needed_entries.h"
+#include "broker/cluster/lane/lane_snapshot_source.h"
 #include "broker/runtime/log.h"
 
 namespace warren::cluster {
@@ -122,8 +120,9 @@ void Lane::stop() {
   end_incarnation();
 }
 
-void Lane::divide_cache(std::size_t divisor) {
-  const std::size_t bytes = config_.budget.entry_cache_bytes / config_.count / divisor;
+void Lane::resize_cache(std::size_t added_bytes, std::size_t divisor) {
+  const std::size_t bytes =
+      (config_.budget.entry_cache_bytes + added_bytes) / config_.count / divisor;
   config_.leader.cache_room->set_limit(bytes);
   reads_.set_cache_bytes(bytes);
 }
@@ -265,15 +264,9 @@ void Lane::send_snapshot(raft::GroupId group, raft::Term term, raft::MemberId to
   const auto sent = [this, group, to](raft::Index index, bool ok) {
     reactor_.post([=, this] { wake().groups_.on_snapshot_sent(group, to, index, ok); });
   };
-  const bool partial = sessions_.leaders().catalog->level() >= catalog::partial_snapshots_level;
-  const bool is_repair =
-      std::ranges::any_of(groups_.driver().progress(group),
-                          [&](const auto& one) { return one.member == to && !one.in_snapshot; });
-  const auto list = [this, id = GroupId(group.value)](peers::EntryList which, const auto& answer) {
-    reactor_.post([=, this] { answer(list_entries(*this, id, which)); });
-  };
-  around_.wire.send_snapshot({GroupId(group.value), term, to, partial, sent,
-                              around_.node_status.name_of(NodeId(to.node)), is_repair, list});
+  const GroupId id(group.value);
+  around_.wire.send_snapshot({id, term, to, sent, around_.node_status.name_of(NodeId(to.node)),
+                              snapshot_source(*this, id, term, to)});
 }
 
 }  // namespace warren::cluster

@@ -34,7 +34,8 @@ class Lane final : private raft::Transport {
        const LaneSurroundings& around);
 
   runtime::Scheduler& reactor() const { return reactor_; }  // any thread
-  void start();                                             // turns run from this call on
+  std::uint64_t cluster_id() const { return config_.cluster_id; }
+  void start();  // turns run from this call on
   void stop();
   // Call before each input to one of the lane's parts. Passes the elapsed ticks to Raft and
   // schedules a turn.
@@ -56,8 +57,8 @@ class Lane final : private raft::Transport {
   LaneReads& reads() { return reads_; }
   ReplicaMover& mover() { return mover_; }
   FailureWatch& failures() { return failures_; }
-  // Limits the cache of entries to this fraction of its configured size.
-  void divide_cache(std::size_t divisor);
+  // Limits the cache of entries to a fraction of its configured size and the added bytes.
+  void resize_cache(std::size_t added_bytes, std::size_t divisor);  // added for the whole node
 
  private:
   raft_group::GroupSet::Owner as_owner();

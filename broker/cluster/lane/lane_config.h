@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 
 #include "broker/catalog_group/catalog_observer.h"
@@ -32,8 +33,9 @@ struct LaneConfig {
   Milliseconds lead_patience{20000};
   NodeId self;
   DiskId disk;
-  std::size_t index = 0;  // of this lane
-  std::size_t count = 1;  // number of lanes
+  std::uint64_t cluster_id = 0;  // the store's; after a forced recovery, the catalog's lags
+  std::size_t index = 0;         // of this lane
+  std::size_t count = 1;         // number of lanes
   std::shared_ptr<AwaitingLanes> awaiting = std::make_shared<AwaitingLanes>(0);
   // The same, but a publish that waits for another node's leader counts too.
   std::shared_ptr<AwaitingLanes> publishing = std::make_shared<AwaitingLanes>(0);

@@ -13,16 +13,10 @@ raft::Index may_lack_through(Lane& lane, GroupId id) {
   return raft::Index(catalog ? catalog::may_lack_through(*catalog, id).value : 0);
 }
 
-// A suspended leader still passes its log on.
-std::optional<storage::IndexRuns> list_entries(Lane& lane, GroupId id, peers::EntryList which) {
-  const raft_group::Group* group = lane.groups().find(id);
-  if (group == nullptr || (!group->is_readable() && !group->is_suspended())) return std::nullopt;
-  if (which == peers::EntryList::of_snapshot) return group->snapshots().snapshot_entries();
-  return storage::difference_of(group->snapshots().named_entries(),
-                                {{raft::Index(), may_lack_through(lane, id)}});
-}
-
-SnapshotNeeds::SnapshotNeeds() : state_(std::make_unique<queue_group::QueueState>()) {
+SnapshotNeeds::SnapshotNeeds(Lane& lane)
+    : state_(std::make_unique<queue_group::QueueState>(queue_group::QueueParts::default_span,
+                                                       queue_group::PartTypes(),
+                                                       lane.queues().index_gauge())) {
   state_->read_parts_with([](const std::string&) { return std::nullopt; });
 }
 
@@ -35,8 +29,10 @@ void SnapshotNeeds::add(const storage::SnapshotPart& part) {
 storage::IndexRuns SnapshotNeeds::take(raft::Index through) {
   storage::IndexRuns named;
   if (state_)
-    state_->machine().live_entries().for_each(EntryIndex(through.value), [&](EntryIndex entry) {
+    state_->machine().live_entries().for_each(EntryIndex(), [&](EntryIndex entry) {
+      if (entry.value > through.value) return false;
       storage::add_run(named, {raft::Index(entry.value), raft::Index(entry.value)});
+      return true;
     });
   state_.reset();
   return named;

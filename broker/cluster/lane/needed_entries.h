@@ -3,10 +3,8 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 
 #include "broker/cluster/lane/lane.h"
-#include "broker/peers/wire.h"
 #include "broker/queue_group/queue_state.h"
 #include "storage/index_runs.h"
 #include "storage/snapshot_store.h"
@@ -15,13 +13,12 @@ namespace warren::cluster {
 
 // Up to this index, a forced recovery may have left the state naming entries that no replica has.
 raft::Index may_lack_through(Lane& lane, GroupId id);
-// Answers a snapshot's sender: see peers::ListEntries.
-std::optional<storage::IndexRuns> list_entries(Lane& lane, GroupId id, peers::EntryList which);
 
-// Finds the entries that a queue group's snapshot names, before that snapshot is installed.
+// Finds the entries that a queue group's snapshot names, before that snapshot is installed. Only a
+// sender of 0.5.0 needs this check: it leaves out entries that damage hides.
 class SnapshotNeeds {
  public:
-  SnapshotNeeds();
+  explicit SnapshotNeeds(Lane& lane);
   void add(const storage::SnapshotPart& part);  // in the order of their keys
   // Call it once, after the last part. It frees the decoded state. The result is empty if a part is
   // malformed, which loading the snapshot reports.

@@ -20,6 +20,10 @@ std::optional<storage::SnapshotPart> decode_chunk(const std::string& chunk) {
   return storage::SnapshotPart{chunk.substr(1, length), chunk.substr(1 + length)};
 }
 
+std::optional<std::uint64_t> cluster_id_of(const proto::SnapshotPart& part) {
+  return part.has_cluster_id() ? std::optional(part.cluster_id()) : std::nullopt;
+}
+
 }  // namespace
 
 PendingInstall::PendingInstall(Lane& lane, storage::GroupLog& log, Refusals& refusals)
@@ -31,24 +35,33 @@ PendingInstall::~PendingInstall() {
   lane_.groups().find(group_)->cancel_install();
 }
 
-bool PendingInstall::begin(const proto::SnapshotPart& part) {
+raft_group::Group* PendingInstall::find_group(const proto::SnapshotPart& part) {
   group_ = GroupId(part.group());
-  auto configuration = raft::decode_configuration(part.configuration());
-  if (!configuration) return false;
-  raft_group::Group* group =
-      lane_.wake().groups().find_as(group_, peers::decode(part.to()), lane_.reactor().now());
+  return lane_.wake().groups().find_as(group_, peers::decode(part.to()), lane_.reactor().now());
+}
+
+void PendingInstall::stage(proto::SnapshotPart& part, raft::Index applied, raft::Index through) {
+  std::vector<raft::Entry> entries;
+  for (proto::RaftEntry& entry : *part.mutable_live_entries())
+    entries.push_back(peers::decode(entry));
+  if (!stager_) stager_.emplace(log_, raft_group::raft_id(group_), cluster_id_of(part));
+  stager_->put(applied, entries, through);
+}
+
+bool PendingInstall::begin(const proto::SnapshotPart& part) {
+  const auto configuration = raft::decode_configuration(part.configuration());
+  raft_group::Group* group = configuration ? find_group(part) : nullptr;
   if (group == nullptr) return false;
   meta_ = {raft::Index(part.snapshot_index()), raft::Term(part.snapshot_term()), *configuration};
-  const auto status = lane_.groups().status(group_);
-  const raft::Index applied = status ? status->applied : raft::Index();
+  applied_ = group->applied();
   // This replica must already have the entries that the stream omits.
-  if (applied < raft::Index(part.after())) return false;
-  if (!group->begin_install(meta_)) return false;
-  // Keep the entries that are already durable and committed on this replica.
-  install_ = std::make_unique<storage::SnapshotInstall>(log_, raft::GroupId(group_.value), applied);
-  present_ = {{raft::Index(), applied}};
-  if (group_ != catalog_group_id && applied < meta_.index)
-    needs_ = std::make_unique<SnapshotNeeds>();
+  if (!part.has_cluster_id() && applied_ < raft::Index(part.after())) return false;
+  if (!group->begin_install(meta_, cluster_id_of(part))) return false;
+  install_ =
+      std::make_unique<storage::SnapshotInstall>(log_, raft_group::raft_id(group_), applied_);
+  present_ = {{raft::Index(), applied_}};
+  if (!part.has_cluster_id() && group_ != catalog_group_id && applied_ < meta_.index)
+    needs_ = std::make_unique<SnapshotNeeds>(lane_);
   return true;
 }
 
@@ -61,13 +74,13 @@ bool PendingInstall::put(proto::SnapshotPart& part) {
   }
   if (needs_ && (part.chunks().empty() || part.last()))
     needed_ = std::exchange(needs_, nullptr)->take(meta_.index);
-  for (proto::RaftEntry& entry : *part.mutable_live_entries()) {
-    const raft::Index index(entry.index());
-    storage::add_run(present_, {index, index});
-    install_->put_entry(peers::decode(entry));
-  }
-  for (int at = 0; at + 1 < part.settled_size(); at += 2)
-    storage::add_run(settled_, {raft::Index(part.settled(at)), raft::Index(part.settled(at + 1))});
+  if (part.live_entries().empty()) return true;
+  const raft::Index through(part.live_entries().rbegin()->index());
+  if (through > meta_.index) return false;
+  for (const proto::RaftEntry& entry : part.live_entries())
+    storage::add_run(present_, {raft::Index(entry.index()), raft::Index(entry.index())});
+  stage(part, applied_, through);
+  had_entries_ = log_.staged(raft_group::raft_id(group_)).has_value();
   return true;
 }
 
@@ -76,14 +89,13 @@ bool PendingInstall::put(proto::SnapshotPart& part) {
 // Another leader's snapshot shows nothing, because its store may have other gaps.
 bool PendingInstall::is_complete(const proto::SnapshotPart& last) {
   storage::IndexRuns missing =
-      storage::difference_of(storage::difference_of(needed_, present_), settled_);
-  if (!last.lists_settled())
-    missing = storage::difference_of(missing, {{raft::Index(), may_lack_through(lane_, group_)}});
+      storage::difference_of(storage::difference_of(needed_, present_),
+                             {{raft::Index(), may_lack_through(lane_, group_)}});
   const raft::Term term(last.term());
   Refusal& before = refusals_[group_];
   const bool is_retry = before.term == term && !before.missing.empty();
   const bool is_repeated = is_retry && !storage::intersection_of(missing, before.missing).empty();
-  if (missing.empty() || (!last.lists_settled() && is_retry && !is_repeated)) {
+  if (missing.empty() || (is_retry && !is_repeated)) {
     refusals_.erase(group_);
     return true;
   }
@@ -96,17 +108,41 @@ bool PendingInstall::is_complete(const proto::SnapshotPart& last) {
   return false;
 }
 
+// The store discards staged entries if the replica starts to abstain during the install.
+bool PendingInstall::has_lost_entries() {
+  const bool has_entries = log_.staged(raft_group::raft_id(group_)).has_value();
+  return std::exchange(had_entries_, has_entries) && !has_entries;
+}
+
 void PendingInstall::take(proto::SnapshotPart part, std::function<void(bool)> done) {
-  if ((!install_ && !begin(part)) || !put(part)) return done(false);
-  if (!part.last()) return install_->when_room([done = std::move(done)] { done(true); });
+  const auto go_on = [done] { done(true); };
+  if (part.snapshot_index() == 0 && part.has_cluster_id()) {
+    raft_group::Group* group = find_group(part);
+    if (group == nullptr ||
+        !group->may_stage(raft::Term(part.term()), part.cluster_id(), raft::Index(part.after())))
+      return done(false);
+    stage(part, group->applied(), raft::Index(part.through()));
+    return stager_->when_room(go_on);
+  }
+  if ((!install_ && !begin(part)) || has_lost_entries() || !put(part)) return done(false);
+  if (!part.live_entries().empty() && !part.last()) return stager_->when_room(go_on);
+  if (!part.last()) return install_->when_room(go_on);
   if (!is_complete(part)) return done(false);
-  install_->commit(meta_, [this, done = std::move(done)] {
-    install_.reset();
-    lane_.groups().find(group_)->finish_install(meta_, lane_.reactor().now());
+  commit(std::move(done));
+}
+
+void PendingInstall::commit(Taken done) {
+  raft_group::Group* group = lane_.groups().find(group_);
+  const auto loaded = [this, group, done = std::move(done)](auto state) {
+    group->finish_install(meta_, std::move(state), lane_.reactor().now());
     runtime::log_info("group {}: installed a snapshot from the leader, up to log entry {}",
                       group_.value, meta_.index.value);
     lane_.wake();
     done(true);
+  };
+  install_->commit(meta_, [this, group, loaded] {
+    install_.reset();
+    group->load_install(meta_, loaded);
   });
 }
 
@@ -141,6 +177,11 @@ void SnapshotInstalls::take(std::uint64_t stream, proto::SnapshotPart part,
                     done(good);
                   });
   });
+}
+
+void SnapshotInstalls::set_rate(std::uint64_t bytes_per_second) {
+  const std::lock_guard lock(mutex_);
+  pace_.set_rate(bytes_per_second);
 }
 
 void SnapshotInstalls::end(std::uint64_t stream) {

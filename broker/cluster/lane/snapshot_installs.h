@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <vector>
 
 #include "broker/cluster/lane/lanes.h"
@@ -17,6 +18,7 @@
 #include "broker/runtime/timer.h"
 #include "proto/raft.pb.h"
 #include "raft/types.h"
+#include "storage/entry_stager.h"
 #include "storage/group_log.h"
 #include "storage/index_runs.h"
 #include "storage/snapshot_store.h"
@@ -25,8 +27,7 @@ namespace warren::cluster {
 
 class SnapshotNeeds;
 
-// The install for one stream. It refuses a snapshot that lacks an entry which its state names.
-// Lives on the group's lane.
+// Stages the entries of one stream, and installs its snapshot. Lives on the group's lane.
 class PendingInstall {
  public:
   using Taken = std::function<void(bool)>;
@@ -49,18 +50,26 @@ class PendingInstall {
   void pause_until(peers::SnapshotPace::Time time, Taken done);
 
  private:
+  raft_group::Group* find_group(const proto::SnapshotPart& part);
+  void stage(proto::SnapshotPart& part, raft::Index applied, raft::Index through);
   bool begin(const proto::SnapshotPart& part);
   bool put(proto::SnapshotPart& part);
+  bool has_lost_entries();
   bool is_complete(const proto::SnapshotPart& last);
+  void commit(Taken done);
 
   Lane& lane_;
   storage::GroupLog& log_;
   Refusals& refusals_;
   GroupId group_;
   raft::SnapshotMeta meta_;
+  raft::Index applied_;  // when the install began
+  bool had_entries_ = false;
+  std::optional<storage::EntryStager> stager_;
   std::unique_ptr<storage::SnapshotInstall> install_;
+  // For a sender that does not stage its entries first.
   std::unique_ptr<SnapshotNeeds> needs_;  // null once the state has arrived
-  storage::IndexRuns needed_, present_, settled_;
+  storage::IndexRuns needed_, present_;
   runtime::Timer pause_;
 };
 
@@ -73,6 +82,7 @@ class SnapshotInstalls final : public peers::SnapshotReceiver {
   void take(std::uint64_t stream, proto::SnapshotPart part, PendingInstall::Taken done) override;
   void end(std::uint64_t stream) override;
   std::uint64_t bytes() const { return bytes_.load(); }  // received over all streams
+  void set_rate(std::uint64_t bytes_per_second);
 
  private:
   Lanes& lanes_;

@@ -133,7 +133,9 @@ std::vector<inspect::Group> groups_of(cluster::Lane& lane) {
       if (online && member.match.value < row.commit)
         row.lag = std::max(row.lag, row.commit - member.match.value);
     }
-    std::ranges::sort(row.members, {}, &inspect::GroupMember::node);
+    // While a node is replaced, its new replica comes before that of its lost disk.
+    std::ranges::sort(row.members, {},
+                      [](const auto& one) { return std::pair(one.node, !one.online); });
     if (!listing.status.is_leader)
       for (raft::MemberId member : listing.status.configuration.voters)
         row.members.push_back({NodeId(member.node), name_of(member.node), true, false, 0});

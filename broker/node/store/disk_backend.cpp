@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/catalog/level_table.h"
+#include "broker/cluster/catch_up/catch_up_watch.h"
 #include "broker/cluster/repair/store_repair.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
@@ -48,6 +49,8 @@ DiskBackend::DiskBackend(service::BackendConfig config, const Store& store,
       level_(store.database, store.read_pool),
       backend_(std::move(config), make_stores(store, reactors), wire, node_status, level_),
       intakes_(backend_.lanes(), logs()),
+      catch_up_(std::make_unique<cluster::CatchUpWatch>(
+          cluster::CatchUpWatch::Parts{backend_.lanes(), wire, node_status, intakes_})),
       repair_(std::make_unique<cluster::StoreRepair>(cluster::StoreRepair::Parts{
           store.database, store.read_pool, stores_, backend_.lanes(), wire, node_status})) {}
 
@@ -85,11 +88,20 @@ std::vector<storage::GroupLog*> DiskBackend::logs() const {
 void DiskBackend::reduce_caches(bool reduced) {
   if (reduced == has_reduced_caches()) return;
   memtables_.set_reduced(reduced);
-  const std::size_t divisor = reduced ? 4 : 1;
+  resize_caches();
+}
+
+void DiskBackend::grow_caches(std::size_t added_bytes) {
+  added_cache_bytes_ = added_bytes;
+  resize_caches();
+}
+
+void DiskBackend::resize_caches() {
+  const std::size_t divisor = has_reduced_caches() ? 4 : 1, added = added_cache_bytes_ / 2;
   for (std::size_t i = 0; i < stores_.size(); ++i)
-    backend_.lanes().at(i).reactor().post([this, i, divisor] {
-      backend_.lanes().at(i).divide_cache(divisor);
-      stores_[i]->group_log().set_cache_bytes(cache_bytes_ / stores_.size() / divisor);
+    backend_.lanes().at(i).reactor().post([this, i, divisor, added] {
+      backend_.lanes().at(i).resize_cache(added, divisor);
+      stores_[i]->group_log().set_cache_bytes((cache_bytes_ + added) / stores_.size() / divisor);
     });
 }
 
@@ -111,6 +123,7 @@ Result<void> DiskBackend::load() {
 
 Result<void> DiskBackend::start(const std::function<bool()>& keep_trying) {
   auto refusal = future_of<Error>([this](const auto& refused) { backend_.start(refused); });
+  catch_up_->start();
   const BootTime slow_from = runtime::boot_now() + slow_start;
   std::string logged;
   while (true) {
@@ -150,6 +163,7 @@ void DiskBackend::pause_consumers() {
 }
 
 void DiskBackend::stop() {
+  catch_up_->stop();
   future_of([this](const auto& done) { backend_.leave(done); }).wait_for(leave_timeout);
   status_.serving = false;
   future_of([this](const auto& done) { backend_.stop(done); }).wait();

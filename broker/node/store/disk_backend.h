@@ -16,8 +16,9 @@
 namespace warren {
 
 namespace cluster {
+class CatchUpWatch;
 class StoreRepair;
-}
+}  // namespace cluster
 
 class DiskBackend {
  public:
@@ -48,21 +49,31 @@ class DiskBackend {
 
   // Shrinks the entry caches and the memtables, or restores them. Does not block.
   void reduce_caches(bool reduced);
+  // Makes the entry caches this much larger than they were at the start. Does not block.
+  void grow_caches(std::size_t added_bytes);
   bool has_reduced_caches() const { return memtables_.is_reduced(); }
+  // While the disk is short of space, groups keep little log for absent members. Any thread.
+  void set_short_of_space(bool is_short) {
+    for (const auto& store : stores_)
+      store->set_short_of_space(is_short);
+  }
 
  private:
   std::vector<cluster::Lanes::Place> make_stores(const Store& store,
                                                  runtime::ReactorPool& reactors);
   std::vector<storage::GroupLog*> logs() const;
+  void resize_caches();
 
   storage::Database& database_;
   const std::size_t cache_bytes_;
+  std::size_t added_cache_bytes_ = 0;
   storage::MemtableSize memtables_;
   cluster::NodeStatus& status_;
   std::vector<std::unique_ptr<raft_group::DiskGroupStore>> stores_;
   cluster::StoreLevel level_;
   service::Backend backend_;
   cluster::SnapshotInstalls intakes_;
+  const std::unique_ptr<cluster::CatchUpWatch> catch_up_;
   const std::unique_ptr<cluster::StoreRepair> repair_;
 };
 

@@ -21,12 +21,12 @@ constexpr Milliseconds tend_what_is_down{50};
 constexpr Milliseconds unheard_after{600}, poller_paused_after{700};
 }  // namespace
 
-Peers::Peers(grpc::ServerBuilder& builder, storage::Database& database,
+Peers::Peers(grpc::ServerBuilder& builder, storage::Database& database, storage::ReadPool& pool,
              std::function<bool()> awaited, Badge badge)
     : poller_(builder.AddCompletionQueue()),
       credentials_(std::move(badge)),
       snapshots_(
-          database,
+          database, pool,
           [this](NodeId node) {
             const auto peer = find(node);
             if (!peer || !peer->is_up(Peer::bulk)) return Calls::Way();
@@ -38,7 +38,7 @@ Peers::Peers(grpc::ServerBuilder& builder, storage::Database& database,
           std::move(awaited)) {}
 
 Result<std::unique_ptr<Peers>> Peers::listen(const std::string& address,
-                                             storage::Database& database,
+                                             storage::Database& database, storage::ReadPool& pool,
                                              std::function<bool()> awaited, Badge badge) {
   // Never shut down, because gRPC 1.51 occasionally aborts while it stops its threads.
   grpc_init();
@@ -46,7 +46,8 @@ Result<std::unique_ptr<Peers>> Peers::listen(const std::string& address,
   // Debian's gRPC checks for deadlocks at every lock, which costs 5 % of the CPU time.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   grpc::ServerBuilder builder;
-  std::unique_ptr<Peers> peers(new Peers(builder, database, std::move(awaited), std::move(badge)));
+  std::unique_ptr<Peers> peers(
+      new Peers(builder, database, pool, std::move(awaited), std::move(badge)));
   peers->port_ = peers->server_.listen(builder, address);
   peers->poller_.start([&made = *peers] { return made.tend(); });
   if (peers->port_ != 0) return peers;

@@ -24,7 +24,7 @@ class Peers final : public Wire {
   // are read from `database`, and are throttled while `awaited` reports that a client is waiting
   // for an entry.
   static Result<std::unique_ptr<Peers>> listen(const std::string& address,
-                                               storage::Database& database,
+                                               storage::Database& database, storage::ReadPool& pool,
                                                std::function<bool()> awaited, Badge badge = {});
   ~Peers() override;
 
@@ -50,8 +50,8 @@ class Peers final : public Wire {
   std::optional<BootTime> silent_for(NodeId node) const override;
 
  private:
-  Peers(grpc::ServerBuilder& builder, storage::Database& database, std::function<bool()> awaited,
-        Badge badge);
+  Peers(grpc::ServerBuilder& builder, storage::Database& database, storage::ReadPool& pool,
+        std::function<bool()> awaited, Badge badge);
   std::shared_ptr<Peer> make_peer(const PeerAddress& address);
   void on_call(const PeerAddress& from, const std::string& caller);
   void dismiss_guests();

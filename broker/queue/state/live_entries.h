@@ -21,15 +21,19 @@ class LiveEntries {
   bool release(EntryIndex entry);
   std::uint64_t references(EntryIndex entry) const;
   std::uint64_t size() const { return size_; }
+  // The number of entries above `after` that have references. It visits the regions above `after`,
+  // and the pages of only one.
+  std::uint64_t size_above(EntryIndex after) const;
+  std::uint64_t all_references() const { return references_; }
 
-  // visit(EntryIndex) for each entry with references, in order, up to and including `through`.
+  // Calls visit(EntryIndex) for each entry above `after` that has references, in order, until it
+  // returns false.
   template <typename Visit>
-  void for_each(EntryIndex through, Visit&& visit) const {
-    for (const auto& [number, page] : pages_) {
+  void for_each(EntryIndex after, Visit&& visit) const {
+    for (auto at = pages_.lower_bound(after.value / page_span); at != pages_.end(); ++at) {
       for (std::uint64_t i = 0; i < page_span; ++i) {
-        EntryIndex entry(number * page_span + i);
-        if (entry > through) return;
-        if (page->counts[i] != 0) visit(entry);
+        const EntryIndex entry(at->first * page_span + i);
+        if (entry > after && at->second->counts[i] != 0 && !visit(entry)) return;
       }
     }
   }
@@ -38,6 +42,7 @@ class LiveEntries {
 
  private:
   static constexpr std::uint64_t page_span = 256;
+  static constexpr std::uint64_t region_span = 256 * page_span;
   static constexpr std::uint8_t overflowed = 255;  // the count is in `large`
   struct Page {
     std::array<std::uint8_t, page_span> counts{};
@@ -46,8 +51,13 @@ class LiveEntries {
     boost::container::flat_map<EntryIndex, std::uint64_t> large;
   };
 
+  std::uint32_t& region_of(EntryIndex entry);
+
   std::map<std::uint64_t, std::unique_ptr<Page>> pages_;
-  std::uint64_t size_ = 0, large_counts_ = 0;
+  // The entries with a count in each region. The last region stays when it is empty, so that a
+  // queue without a backlog allocates none for each message.
+  std::map<std::uint64_t, std::uint32_t> regions_;
+  std::uint64_t size_ = 0, references_ = 0, large_counts_ = 0;
 };
 
 }  // namespace warren::queue

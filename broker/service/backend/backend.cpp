@@ -33,6 +33,7 @@ BackendConfig completed(BackendConfig config, std::size_t reactors) {
   config.member.description.reactors = static_cast<std::uint32_t>(reactors);
   config.lanes.self = NodeId(config.belonging.member.node);
   config.lanes.disk = config.member.disk;
+  config.lanes.cluster_id = config.belonging.cluster_id;
   config.lanes.awaits_confirm = [](queue::Origin origin) {
     return purpose_of(origin) == Purpose::publish && number_of(origin) != 0;
   };

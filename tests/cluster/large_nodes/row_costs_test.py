@@ -1,6 +1,5 @@
 """Ten times the rows cost no more CPU or latency. Only a restart grows, and at most tenfold."""
 
-import pathlib
 import statistics
 import time
 
@@ -8,6 +7,7 @@ import pytest
 import timing
 from catching_up import MIB, Writer, assert_states_agree, lead
 from filled_stores import START_S, Rows, start
+from metrics_page import scrape
 from warren_cluster import wait_until
 
 FEW, MANY = Rows("stream", 1, 10), Rows("stream", 1, 100)
@@ -21,18 +21,11 @@ def cpu_ms(nodes):
     return sum(time.clock_gettime(~node.process.pid << 3 | 2) for node in nodes) * 1000
 
 
-def await_end_of_scrub(nodes):
-    """Its pace does not depend on the size of the store, but the length of a pass does."""
-    def read_bytes():
-        return sum(int(pathlib.Path(f"/proc/{node.process.pid}/io").read_text().split()[1])
-                   for node in nodes)
-
-    def reads_little():
-        before = read_bytes()
-        time.sleep(2)
-        return read_bytes() - before < MIB
-
-    wait_until(reads_little, START_S, what="the scrub to end")
+def await_scrub(nodes):
+    """A pass of the smaller store lasts longer than the measurements, so both stores are compared
+    while they are being scrubbed."""
+    wait_until(lambda: all(scrape(node.port + 10020).sum("warren_store_scrubbed_bytes_total")
+                           for node in nodes), interval=0.5, what="the scrub to begin")
 
 
 def measure(stores, rows):
@@ -42,7 +35,7 @@ def measure(stores, rows):
         start(nodes)
         restart_s = time.monotonic() - began
         lead(nodes[0], queue)
-        await_end_of_scrub(nodes)
+        await_scrub(nodes)
 
         before_idle = cpu_ms(nodes)
         time.sleep(IDLE_S)

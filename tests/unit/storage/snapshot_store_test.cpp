@@ -4,7 +4,11 @@
 #include <rocksdb/db.h>
 
 #include <map>
+#include <optional>
+#include <vector>
 
+#include "storage/entry_stager.h"
+#include "storage/live_entry_reader.h"
 #include "tests/unit/storage/fixture.h"
 
 namespace warren::storage {
@@ -39,6 +43,20 @@ class SnapshotStoreTest : public testing::Test {
     bool done = false;
     install.commit(meta(index), [&] { done = true; });
     store->mailbox.pump_until([&] { return done; });
+  }
+  void stage(std::uint64_t applied, const std::vector<raft::Entry>& entries, std::uint64_t through,
+             std::optional<std::uint64_t> cluster_id = 7) {
+    EntryStager(*store->log, group_one, cluster_id).put(Index(applied), entries, Index(through));
+  }
+  LiveEntryReader entry_reader() { return {*store->database, *store->pool, group_one}; }
+  std::uint64_t log_records() {
+    store->committer->flush();
+    std::uint64_t count = 0;
+    const std::unique_ptr<rocksdb::Iterator> it(
+        store->database->db().NewIterator({}, store->database->log()));
+    for (it->SeekToFirst(); it->Valid(); it->Next())
+      ++count;
+    return count;
   }
   static SnapshotMeta meta(std::uint64_t index) {
     return {Index(index), Term(1), {{self_member}, {}}};
@@ -133,6 +151,7 @@ TEST_F(SnapshotStoreTest, AReaderKeepsItsStateAndLeavesOutEntriesDeletedMeanwhil
   first.put("b", "1");
   commit(first, 5);
   auto reader = SnapshotReader::open(*store->database, group_one);
+  LiveEntryReader entries = entry_reader();
   SnapshotWriter second = writer();
   second.put("a", "2");
   second.erase("b");
@@ -142,24 +161,25 @@ TEST_F(SnapshotStoreTest, AReaderKeepsItsStateAndLeavesOutEntriesDeletedMeanwhil
   store->committer->flush();
   EXPECT_EQ(reader->meta(), meta(5));
   EXPECT_EQ(parts_of(*reader), (Parts{{"a", "1"}, {"b", "1"}}));
-  auto entries = reader->next_entries(Index(2), 1);
-  ASSERT_EQ(entries.size(), 1u);
-  EXPECT_EQ(entries[0].bytes(), "1:3");
-  entries = reader->next_entries(Index(3), 1 << 20);
-  ASSERT_EQ(entries.size(), 1u);
-  EXPECT_EQ(entries[0].bytes(), "1:5");
-  EXPECT_EQ(reader->error(), "");
+  const IndexRuns wanted{{Index(1), Index(5)}};
+  auto batch = entries.read(wanted, Index(2), 1);
+  ASSERT_EQ(batch.entries.size(), 1u);
+  EXPECT_EQ(batch.entries[0].bytes(), "1:3");
+  batch = entries.read(wanted, Index(3), 1 << 20);
+  ASSERT_EQ(batch.entries.size(), 1u);
+  EXPECT_EQ(batch.entries[0].bytes(), "1:5");
+  EXPECT_EQ(batch.absent, (IndexRuns{{Index(4), Index(4)}}));
+  EXPECT_EQ(entries.snapshot_index(), Index(8));
 }
 
 TEST_F(SnapshotStoreTest, AReaderFailsOnceItsReplicaIsGivenUp) {
   SnapshotWriter first = writer();
   commit(first, 5);
-  auto reader = SnapshotReader::open(*store->database, group_one);
-  ASSERT_EQ(reader->next_entries(Index(), 1).size(), 1u);
+  const LiveEntryReader reader = entry_reader();
+  ASSERT_EQ(reader.snapshot_index(), Index(5));
   store->log->remove(group_one);
   store->committer->flush();
-  EXPECT_TRUE(reader->next_entries(Index(1), 1).empty());
-  EXPECT_NE(reader->error(), "");
+  EXPECT_EQ(reader.snapshot_index(), std::nullopt);
 }
 
 TEST_F(SnapshotStoreTest, AnInstalledSnapshotReplacesMachineAndLog) {
@@ -168,9 +188,8 @@ TEST_F(SnapshotStoreTest, AnInstalledSnapshotReplacesMachineAndLog) {
   commit(first, 5);
   SnapshotInstall incoming(*store->log, group_one, Index(6));
   incoming.put_part("new", "2");
-  incoming.put_entry(make_entry(1, 6, "skipped"));
-  incoming.put_entry(make_entry(3, 8, "live 8"));
-  incoming.put_entry(make_entry(3, 40, "live 40"));
+  stage(6, {make_entry(1, 6, "skipped"), make_entry(3, 8, "live 8"), make_entry(3, 40, "live 40")},
+        50);
   EXPECT_EQ(data(8), "1:8") << "before the commit nothing shows";
   install(incoming, 50);
   EXPECT_EQ(parts(), (Parts{{"new", "2"}}));
@@ -194,18 +213,17 @@ TEST_F(SnapshotStoreTest, AnInstalledSnapshotReplacesMachineAndLog) {
 
 TEST_F(SnapshotStoreTest, ASecondInstallKeepsTheEntriesOfTheFirst) {
   SnapshotInstall first(*store->log, group_one, Index(10));
-  first.put_entry(make_entry(2, 15, "of the first"));
+  stage(10, {make_entry(2, 15, "of the first")}, 20);
   install(first, 20);
   SnapshotInstall second(*store->log, group_one, Index(20));
-  second.put_entry(make_entry(3, 25, "of the second"));
+  stage(20, {make_entry(3, 25, "of the second")}, 30);
   second.put_part("p", "2");
   install(second, 30);
   reopen();
   EXPECT_EQ(data(3), "1:3");
   EXPECT_EQ(data(15), "of the first");
   EXPECT_EQ(data(25), "of the second");
-  auto reader = SnapshotReader::open(*store->database, group_one);
-  EXPECT_EQ(reader->next_entries(Index(10), 1 << 20).size(), 2u);
+  EXPECT_EQ(entry_reader().read({{Index(11), Index(30)}}, Index(), 1 << 20).entries.size(), 2u);
   store->log->delete_entries(group_one, {{Index(15), Index(15)}});
   store->committer->flush();
   EXPECT_EQ(data(15), "none");
@@ -215,57 +233,100 @@ TEST_F(SnapshotStoreTest, AnInstallThatIsDroppedLeavesNothing) {
   {
     SnapshotInstall dropped(*store->log, group_one, Index(6));
     dropped.put_part("new", std::string(600000, 'x'));
-    dropped.put_entry(make_entry(3, 8, std::string(600000, 'y')));
+    stage(6, {make_entry(3, 8, "y"), make_entry(3, 12, std::string(600000, 'y'))}, 12,
+          std::nullopt);
   }
   reopen();
+  EXPECT_EQ(log_records(), 10u);
   EXPECT_EQ(stored.last, Index(10));
   EXPECT_EQ(data(8), "1:8");
   EXPECT_EQ(SnapshotReader::open(*store->database, group_one), nullptr);
 }
 
-TEST_F(SnapshotStoreTest, ALargeInstallThatIsDroppedLeavesNothingInTheLogEither) {
-  const auto records = [&] {
-    std::uint64_t count = 0;
-    std::unique_ptr<rocksdb::Iterator> it(
-        store->database->db().NewIterator({}, store->database->log()));
-    for (it->SeekToFirst(); it->Valid(); it->Next())
-      ++count;
-    return count;
-  };
-  const std::uint64_t before = records();
-  {
-    SnapshotInstall dropped(*store->log, group_one, Index(10));
-    for (std::uint64_t index = 11; index < 26000; ++index)
-      if (index % 7000 != 0) dropped.put_entry(make_entry(3, index, "x"));
-  }
-  store->committer->flush();
-  EXPECT_EQ(records(), before);
+TEST_F(SnapshotStoreTest, StagingContinuesAfterARestart) {
+  ASSERT_TRUE(store->database->set_version(6));
+  stage(6, {make_entry(3, 8, "live 8"), make_entry(3, 20, "live 20")}, 25);
+  reopen();
+  EXPECT_EQ(stored.last, Index(10));
+  ASSERT_TRUE(store->log->staged(group_one));
+  EXPECT_EQ(store->log->staged(group_one)->through, Index(25));
+  stage(9, {make_entry(3, 20, "again"), make_entry(3, 30, "live 30")}, 40);
+  SnapshotInstall incoming(*store->log, group_one, Index(9));
+  install(incoming, 40);
+  reopen();
+  EXPECT_FALSE(store->log->staged(group_one));
+  EXPECT_EQ(data(6), "1:6");
+  EXPECT_EQ(data(8), "live 8");
+  EXPECT_EQ(data(20), "live 20");
+  EXPECT_EQ(data(30), "live 30");
+  EXPECT_EQ(log_records(), 9u);
+}
+
+TEST_F(SnapshotStoreTest, StagingStartsAgainInAStoreThatThePreviousReleaseMayOpen) {
+  ASSERT_LT(store->database->version(), 6u);
+  stage(6, {make_entry(3, 8, "live 8"), make_entry(3, 20, "live 20")}, 25);
+  reopen();
+  EXPECT_FALSE(store->log->staged(group_one));
+  EXPECT_EQ(log_records(), 10u);
+}
+
+TEST_F(SnapshotStoreTest, StagedEntriesAreDiscardedWhenTheLogContinues) {
+  stage(6, {make_entry(3, 8, "live 8"), make_entry(3, 11, "live"), make_entry(3, 20, "live")}, 25);
+  store->write({append_write(1, 11, 12)});
+  EXPECT_FALSE(store->log->staged(group_one));
+  EXPECT_EQ(log_records(), 12u);
+  reopen();
+  EXPECT_EQ(data(11), "1:11");
+}
+
+TEST_F(SnapshotStoreTest, StagedEntriesAreDiscardedWhenTheReplicaHasLostWrites) {
+  stage(10, {make_entry(3, 20, "live 20")}, 25);
+  store->log->set_abstain(group_one);
+  EXPECT_FALSE(store->log->staged(group_one));
+  EXPECT_EQ(log_records(), 10u);
 }
 
 // A leader reads and sends faster than a disk writes: what came must not pile up.
-TEST_F(SnapshotStoreTest, AnInstallHasRoomForMoreOnlyOnceTheDiskHasCaughtUp) {
-  SnapshotInstall incoming(*store->log, group_one, Index(10));
+TEST_F(SnapshotStoreTest, AStagerHasRoomForMoreOnlyOnceTheDiskHasCaughtUp) {
   int rooms = 0;
-  incoming.when_room([&] { ++rooms; });
-  EXPECT_EQ(rooms, 1) << "at once, with nothing under way";
-  for (std::uint64_t index = 11; index < 31; ++index)
-    incoming.put_entry(make_entry(3, index, std::string(1 << 20, 'x')));
-  incoming.when_room([&] { ++rooms; });
-  EXPECT_EQ(rooms, 1) << "20 MiB wait for the disk";
+  {
+    EntryStager stager(*store->log, group_one, 7);
+    stager.when_room([&] { ++rooms; });
+    EXPECT_EQ(rooms, 1) << "at once, with nothing under way";
+    stager.put(Index(10), std::vector{make_entry(3, 11, std::string(8 << 20, 'x'))}, Index(11));
+    stager.when_room([&] { ++rooms; });
+  }
+  EXPECT_EQ(rooms, 1) << "8 MiB wait for the disk";
   store->mailbox.pump_until([&] { return rooms == 2; });
-  install(incoming, 30);
-  EXPECT_EQ(data(30).size(), 1u << 20);
 }
 
-TEST_F(SnapshotStoreTest, WhoWaitsForRoomIsToldThoughTheInstallWasDropped) {
-  bool told = false;
-  {
-    SnapshotInstall dropped(*store->log, group_one, Index(10));
-    dropped.put_entry(make_entry(3, 11, std::string(8 << 20, 'x')));
-    dropped.when_room([&] { told = true; });
-    EXPECT_FALSE(told);
+TEST_F(SnapshotStoreTest, OldEntriesAreReadAheadForAFollower) {
+  int reads = 0;
+  store->log->on_prefetched = [&](raft::GroupId) { ++reads; };
+  ASSERT_FALSE(store->log->prefetch(group_one, Index(3)));
+  EXPECT_FALSE(store->log->prefetch(group_one, Index(3)));
+  store->mailbox.pump_until([&] { return reads == 1; });
+  ASSERT_TRUE(store->log->prefetch(group_one, Index(3)));
+  const auto entries = store->log->entries(group_one, Index(3), Index(5), 1 << 20);
+  ASSERT_EQ(entries.size(), 3u);
+  EXPECT_EQ(entries.back().bytes(), "1:5");
+  store->write({append_write(2, 8, 9)});
+  store->wait_written();
+  EXPECT_EQ(store->log->entries(group_one, Index(8), Index(9), 1 << 20).front().term, Term(2))
+      << "what was read ahead has been replaced";
+}
+
+TEST_F(SnapshotStoreTest, AStartDropsALongLogBelowTheSnapshot) {
+  for (std::uint64_t index = 11; index <= 50; ++index) {
+    store->write({{group_one, {}, {make_entry(1, index, std::string(4 << 20, 'x'))}}});
+    store->wait_written();
   }
-  store->mailbox.pump_until([&] { return told; });
+  SnapshotWriter own = writer();
+  commit(own, 48);
+  reopen();
+  EXPECT_EQ(stored.first, Index(49));
+  EXPECT_EQ(stored.last, Index(50));
+  EXPECT_EQ(data(3), "1:3");
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "storage/integrity/damage_reports.h"
+#include "storage/live_entry_reader.h"
 #include "storage/snapshot_store.h"
 #include "tests/unit/storage/fixture.h"
 
@@ -83,17 +84,20 @@ TEST_F(SkippedTableTest, ASnapshotWaitsUntilTheHiddenEntriesAreRewritten) {
   store->load(group_one);
   std::vector<Index> reported;
   watch_damage(*store->database, [&](const Damage& one) { reported.push_back(one.index); });
-  const auto reader = SnapshotReader::open(*store->database, group_one);
-  EXPECT_EQ(reader->next_entries(Index(), 1u << 20).size(), 10u);
-  EXPECT_THAT(reader->error(), HasSubstr(table));
-  EXPECT_EQ(reader->damaged_entry(), Index(11));
+  LiveEntryReader reader(*store->database, *store->pool, group_one);
+  const IndexRuns wanted{{Index(1), Index(20)}};
+  auto batch = reader.read(wanted, Index(), 1u << 20);
+  EXPECT_EQ(batch.entries.size(), 10u);
+  EXPECT_THAT(batch.error, HasSubstr(table));
+  EXPECT_EQ(batch.through, Index(10));
   ASSERT_EQ(reported.size(), 10u);
   for (const Index index : reported)
     store->log->rewrite_entry(group_one, make_entry(1, index.value, "copy"), [] {});
   store->committer->flush();
-  EXPECT_EQ(reader->next_entries(Index(10), 1u << 20).size(), 10u);
-  EXPECT_EQ(reader->error(), "");
-  EXPECT_TRUE(reader->absent_entries().empty());
+  batch = reader.read(wanted, Index(10), 1u << 20);
+  EXPECT_EQ(batch.entries.size(), 10u);
+  EXPECT_EQ(batch.error, "");
+  EXPECT_TRUE(batch.absent.empty());
 }
 
 TEST_F(SkippedTableTest, ALongGapDoesNotHideTheDamageBehindIt) {
@@ -106,10 +110,11 @@ TEST_F(SkippedTableTest, ALongGapDoesNotHideTheDamageBehindIt) {
   store->committer->flush();
   damage(table);
   open();
-  const auto reader = SnapshotReader::open(*store->database, group_one);
-  EXPECT_EQ(reader->next_entries(Index(), 1u << 20).size(), 1u);
-  EXPECT_EQ(reader->damaged_entry(), Index(1001));
-  EXPECT_EQ(reader->absent_entries(), (IndexRuns{{Index(2), Index(1000)}}));
+  const auto batch = LiveEntryReader(*store->database, *store->pool, group_one)
+                         .read({{Index(1), Index(1010)}}, Index(), 1u << 20);
+  EXPECT_EQ(batch.entries.size(), 1u);
+  EXPECT_THAT(batch.error, HasSubstr("entry 1001"));
+  EXPECT_EQ(batch.absent, (IndexRuns{{Index(2), Index(1000)}}));
 }
 
 TEST_F(SkippedTableTest, AStoreDoesNotOpenWithoutSomeOfItsGroups) {

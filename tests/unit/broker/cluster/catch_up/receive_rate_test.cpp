@@ -33,6 +33,12 @@ TEST_F(ReceiveRateTest, TheDefaultCopiesANodesOwnGroupsInFourHours) {
   EXPECT_EQ(rate(NodeId(2)), 30u << 20);
 }
 
+TEST_F(ReceiveRateTest, AnAddedNodeGetsItsWholeShareInFourHours) {
+  roster.nodes.resize(2);
+  assign(NodeId(1), 2'880'000);
+  EXPECT_EQ(rate(NodeId(2)), 100u << 20);
+}
+
 TEST_F(ReceiveRateTest, TheOperatorsRateWinsEvenIfItIsLower) {
   assign(NodeId(1), 1'440'000);
   set("1048576");

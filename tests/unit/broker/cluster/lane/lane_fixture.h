@@ -52,6 +52,10 @@ class MemoryGroupStore final : public raft_group::GroupStore {
       const std::function<Result<void>(const std::string&, const std::string&)>&) override {
     return {};
   }
+  std::optional<raft_group::StagedEntries> staged(raft::GroupId group) const override {
+    return staging != nullptr ? staging->staged(group) : std::nullopt;
+  }
+  void discard_staged(raft::GroupId group) override { staging->discard_staged(group); }
   test::MemoryLogStore& memory() { return log_; }
 
   struct Created {
@@ -63,6 +67,7 @@ class MemoryGroupStore final : public raft_group::GroupStore {
   std::vector<raft::GroupId> removed;
   std::vector<std::function<void()>> reads;  // not answered yet
   std::map<raft::GroupId, raft_group::KeptTime> times;
+  raft_group::GroupStore* staging = nullptr;  // has the staged entries
 
  private:
   test::MemoryLogStore log_;

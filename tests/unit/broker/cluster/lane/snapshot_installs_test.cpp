@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/base/codec.h"
@@ -15,6 +16,7 @@
 #include "broker/peers/raft_codec.h"
 #include "broker/queue/settings.h"
 #include "broker/queue_group/queue_state.h"
+#include "broker/raft_group/disk_group_store.h"
 #include "raft/configuration.h"
 #include "tests/unit/broker/cluster/lane/lane_fixture.h"
 #include "tests/unit/storage/fixture.h"
@@ -29,7 +31,12 @@ class SnapshotInstallTest : public LaneTest {
 
   SnapshotInstallTest() {
     begin();
-    disk.log->create(group_id, storage::self_member);
+    staging.create(group_id, storage::self_member, false);
+    store.staging = &staging;
+  }
+  ~SnapshotInstallTest() override {
+    store.staging = nullptr;
+    disk.committer->flush();
   }
 
   static std::shared_ptr<const std::string> publishing_entry(std::uint64_t index) {
@@ -49,6 +56,16 @@ class SnapshotInstallTest : public LaneTest {
     return queue_group::encode_entry(entry);
   }
 
+  proto::SnapshotPart part_with(const Indexes& entries) {
+    proto::SnapshotPart message;
+    for (const std::uint64_t index : entries)
+      peers::encode(storage::make_entry(1, index, "entry"), *message.add_live_entries());
+    peers::encode(lanes->at(0).groups().driver().self(group_id), *message.mutable_to());
+    message.set_group(group_id.value);
+    message.set_term(leader_term);
+    return message;
+  }
+
   proto::SnapshotPart snapshot_with(const Indexes& entries) {
     queue_group::QueueState state;
     queue_group::QueueApplied applied;
@@ -59,12 +76,8 @@ class SnapshotInstallTest : public LaneTest {
     proto::SnapshotPart message;
     for (const StatePart& part : parts)
       message.add_chunks(static_cast<char>(part.key.size()) + part.key + part.octets.value_or(""));
-    for (const std::uint64_t index : entries)
-      peers::encode(storage::make_entry(1, index, "entry"), *message.add_live_entries());
-    const raft::MemberId self = lanes->at(0).groups().driver().self(group_id);
-    peers::encode(self, *message.mutable_to());
-    message.set_group(group_id.value);
-    message.set_term(leader_term);
+    message.MergeFrom(part_with(entries));
+    const raft::MemberId self = peers::decode(message.to());
     message.set_snapshot_index(13);
     message.set_snapshot_term(1);
     message.set_configuration(raft::encode_configuration({{self, {2, 2, 1}}, {}}));
@@ -72,47 +85,72 @@ class SnapshotInstallTest : public LaneTest {
     return message;
   }
 
-  // Without `settled`, the sender is of 0.5.0.
-  bool installs(const Indexes& entries, const std::optional<Indexes>& settled) {
-    proto::SnapshotPart message = snapshot_with(entries);
-    message.set_lists_settled(settled.has_value());
-    for (const std::uint64_t index : settled.value_or(Indexes()))
-      message.add_settled(index);
-    std::optional<bool> installed;
-    PendingInstall install(lanes->at(0), *disk.log, refusals);
-    install.take(message, [&](bool good) { installed = good; });
-    disk.mailbox.pump_until([&] { return installed.has_value(); });
-    return installed.value_or(false);
+  // Each part has a stream of its own.
+  bool takes(const proto::SnapshotPart& part) {
+    std::optional<bool> taken;
+    PendingInstall install(lanes->at(0), staging.group_log(), refusals);
+    install.take(part, [&](bool good) { taken = good; });
+    disk.mailbox.pump_until([&] {
+      for (const auto& job : std::exchange(store.reads, {}))
+        job();
+      return taken.has_value();
+    });
+    return taken.value_or(false);
+  }
+  bool installs_from_previous_release(const Indexes& entries) {
+    return takes(snapshot_with(entries));
+  }
+  bool stages(std::uint64_t after, std::uint64_t through) {
+    proto::SnapshotPart part = part_with({through});
+    part.set_cluster_id(cluster_id);
+    part.set_after(after);
+    part.set_through(through);
+    return takes(part);
+  }
+  bool installs() {
+    proto::SnapshotPart part = snapshot_with({});
+    part.set_cluster_id(cluster_id);
+    return takes(part);
   }
 
   storage::TempDir dir;
   storage::TestStore disk{dir.path()};
+  raft_group::DiskGroupStore staging{*disk.database,      *disk.committer,      *disk.pool,
+                                     disk.mailbox.post(), [](std::uint64_t) {}, 0};
   PendingInstall::Refusals refusals;
-  std::uint64_t leader_term = 1;
+  std::uint64_t leader_term = 1, cluster_id = 7;
 };
 
-TEST_F(SnapshotInstallTest, IsRefusedUntilEveryNamedEntryComes) {
-  EXPECT_FALSE(installs({11, 12}, Indexes{}));
-  EXPECT_FALSE(installs({12, 13}, Indexes{}));
-  EXPECT_FALSE(installs({13}, Indexes{11, 11}));
-  EXPECT_TRUE(installs({11, 12, 13}, Indexes{}));
+TEST_F(SnapshotInstallTest, IsRefusedUntilAllEntriesAreStaged) {
+  EXPECT_FALSE(installs());
+  EXPECT_TRUE(stages(0, 11));
+  EXPECT_FALSE(stages(12, 13)) << "that would leave a gap";
+  ++leader_term;
+  EXPECT_TRUE(stages(11, 12));
+  EXPECT_FALSE(installs());
+  EXPECT_TRUE(stages(12, 13));
+  EXPECT_TRUE(installs());
+  EXPECT_TRUE(staging.group_log().read_entry(group_id, raft::Index(11)).entry);
 }
 
-TEST_F(SnapshotInstallTest, MayLackTheEntriesThatTheSenderListsAsSettled) {
-  EXPECT_TRUE(installs({13}, Indexes{11, 12}));
+TEST_F(SnapshotInstallTest, DoesNotUseEntriesFromBeforeAForcedRecovery) {
+  EXPECT_TRUE(stages(0, 12));
+  ++cluster_id;
+  EXPECT_FALSE(stages(12, 13));
+  EXPECT_FALSE(staging.staged(group_id));
 }
 
 TEST_F(SnapshotInstallTest, FromThePreviousReleaseIsRefusedWhileTheSameEntryIsMissing) {
-  EXPECT_FALSE(installs({11, 12}, std::nullopt));
-  EXPECT_FALSE(installs({11, 12}, std::nullopt));
-  EXPECT_TRUE(installs({12, 13}, std::nullopt));
+  EXPECT_FALSE(installs_from_previous_release({11, 12}));
+  EXPECT_FALSE(installs_from_previous_release({11, 12}));
+  EXPECT_TRUE(installs_from_previous_release({12, 13}));
 }
 
 TEST_F(SnapshotInstallTest, FromAnotherLeaderOfThePreviousReleaseIsRefusedForAnotherGap) {
-  EXPECT_FALSE(installs({11, 12}, std::nullopt));
+  EXPECT_FALSE(installs_from_previous_release({11, 12}));
   ++leader_term;
-  EXPECT_FALSE(installs({12, 13}, std::nullopt));
-  EXPECT_FALSE(installs({12, 13}, std::nullopt));
+  EXPECT_FALSE(installs_from_previous_release({12, 13}));
+  EXPECT_FALSE(installs_from_previous_release({12, 13}));
 }
 
 TEST_F(SnapshotInstallTest, MayLackOnlyEntriesFromBeforeAForcedRecovery) {
@@ -122,9 +160,9 @@ TEST_F(SnapshotInstallTest, MayLackOnlyEntriesFromBeforeAForcedRecovery) {
   fixture.run(catalog::Recover{
       .cluster_id = 8, .former_ids = {7}, .survivors = {NodeId(1)}, .groups = {{GroupId(1)}}});
   tell_catalog();
-  EXPECT_FALSE(installs({11, 12}, std::nullopt));
+  EXPECT_FALSE(installs_from_previous_release({11, 12}));
   ++leader_term;
-  EXPECT_TRUE(installs({13}, std::nullopt));
+  EXPECT_TRUE(installs_from_previous_release({13}));
 }
 
 }  // namespace

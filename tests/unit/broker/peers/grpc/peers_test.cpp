@@ -54,7 +54,7 @@ struct Node final : Receiver, SnapshotReceiver {
   storage::TempDir dir;
   storage::TestStore store{dir.path()};
   std::unique_ptr<Peers> peers =
-      Peers::listen(host + ":0", *store.database, [] { return false; }, badge).value();
+      Peers::listen(host + ":0", *store.database, *store.pool, [] { return false; }, badge).value();
 };
 
 // Accepts connections and never responds, like the kernel of a host whose process hangs.

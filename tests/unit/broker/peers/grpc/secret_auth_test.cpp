@@ -19,7 +19,8 @@ constexpr char secret[] = "0123456789-the-secret";
 
 struct Guarded {
   Guarded(const std::string& own, bool closed)
-      : peers(Peers::listen("127.0.0.1:0", *store.database, [] { return false; }, {"", own, closed})
+      : peers(Peers::listen("127.0.0.1:0", *store.database, *store.pool, [] { return false; },
+                            {"", own, closed})
                   .value()) {
     peers->answers().on<Probe>([](const auto&, const auto& respond) { respond({}); });
   }

@@ -4,8 +4,11 @@
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <future>
 #include <mutex>
+#include <set>
+#include <utility>
 
 #include "broker/peers/grpc/credentials.h"
 #include "proto/raft.grpc.pb.h"
@@ -34,9 +37,9 @@ class Follower final : public proto::Raft::Service {
   }
   std::string address() const { return "127.0.0.1:" + std::to_string(port_); }
 
-  bool installs = true;
   std::vector<std::uint64_t> entries;  // received
-  std::vector<std::uint64_t> settled;
+  std::string order;                   // e for a part with entries, s for the first with state
+  std::uint64_t through = 0;
   int unpaced = 0;  // parts
 
  private:
@@ -45,14 +48,16 @@ class Follower final : public proto::Raft::Service {
     if (hangs_) let_go_.get_future().wait();
     proto::SnapshotPart part;
     bool has_last = false;
-    while (parts->Read(&part) && (installs || part.after() == 0)) {
+    while (parts->Read(&part)) {
       has_last = part.last();
       unpaced += part.unpaced() ? 1 : 0;
       for (const proto::RaftEntry& entry : part.live_entries())
         entries.push_back(entry.index());
-      settled.insert(settled.end(), part.settled().begin(), part.settled().end());
+      if (!part.live_entries().empty()) order += 'e';
+      if (!part.chunks().empty() && !order.contains('s')) order += 's';
+      through = std::max(through, part.through());
     }
-    result->set_installed(installs && has_last);
+    result->set_installed(has_last);
     return grpc::Status::OK;
   }
 
@@ -62,34 +67,61 @@ class Follower final : public proto::Raft::Service {
   std::unique_ptr<grpc::Server> server_;
 };
 
+// It lists one entry at a time.
+struct Source final : SnapshotSource {
+  std::optional<Start> start() override { return follower; }
+  Window list(raft::Index after, raft::Index) override {
+    if (on_list) std::exchange(on_list, nullptr)();
+    return {{{after.next(), after.next()}}, after.next()};
+  }
+  storage::IndexRuns required(const storage::IndexRuns& absent) override {
+    return storage::intersection_of(absent, named);
+  }
+  void provide(raft::Index index) override { provided = index; }
+  void keep_log() override { keeps_log = true; }
+
+  std::optional<Start> follower = Start{raft::Index(), 7};
+  storage::IndexRuns named{{raft::Index(1), storage::highest_index}};
+  std::function<void()> on_list;
+  raft::Index provided;
+  bool keeps_log = false;
+};
+
 class SnapshotSenderTest : public ::testing::Test {
  protected:
   SnapshotSenderTest() {
     store.log->create(group_one, self_member);
     store.write({storage::append_write(1, 1, 3)});
     store.wait_written();
+    write_snapshot(2);
+    addresses = {{NodeId(2), hung.address()}, {NodeId(3), good.address()}};
+  }
+  void write_snapshot(std::uint64_t index) {
     storage::SnapshotWriter writer(*store.database, *store.committer, store.mailbox.post(),
                                    group_one);
     for (char key = 'a'; key <= 'z'; ++key)  // more than a stream buffers
       writer.put({&key, 1}, std::string(300'000, key));
     bool done = false;
-    writer.commit({raft::Index(2), raft::Term(1), {{self_member}, {}}}, [&] { done = true; });
+    writer.commit({raft::Index(index), raft::Term(1), {{self_member}, {}}}, [&] { done = true; });
     store.mailbox.pump_until([&] { return done; });
-    addresses = {{NodeId(2), hung.address()}, {NodeId(3), good.address()}};
   }
-  // Whether it was installed; waits ten seconds at most.
-  std::future<bool> send(SnapshotSender& streams, std::uint32_t node, bool may_leave_out = true) {
+  // Whether it was installed.
+  std::future<bool> send(SnapshotSender& streams, std::uint32_t node) {
     auto told = std::make_shared<std::promise<bool>>();
     streams.send({.group = GroupId(1),
                   .term = raft::Term(1),
                   .to = {node, node, 1},
-                  .may_leave_out = may_leave_out,
                   .sent = [told](raft::Index, bool ok) { told->set_value(ok); },
-                  .list_entries =
-                      [this](EntryList which, const auto& answer) {
-                        answer(which == EntryList::required ? required : of_snapshot);
+                  .with_source =
+                      [this](const auto& use) {
+                        const std::lock_guard lock(source_mutex);
+                        use(&source);
                       }});
     return told->get_future();
+  }
+  bool installs() {
+    SnapshotSender streams(*store.database, *store.pool, way, [] { return false; });
+    return send(streams, 3).get();
   }
 
   void delete_first_entry() {
@@ -98,7 +130,8 @@ class SnapshotSenderTest : public ::testing::Test {
     store.committer->flush();
   }
 
-  storage::IndexRuns of_snapshot{{raft::Index(1), storage::highest_index}}, required = of_snapshot;
+  std::mutex source_mutex;
+  Source source;
   storage::TempDir dir;
   storage::TestStore store{dir.path()};
   Follower hung{true};
@@ -110,7 +143,7 @@ class SnapshotSenderTest : public ::testing::Test {
 };
 
 TEST_F(SnapshotSenderTest, ReceiverThatHangsHoldsUpNobodyElse) {
-  SnapshotSender streams(*store.database, way, [] { return true; });
+  SnapshotSender streams(*store.database, *store.pool, way, [] { return true; });
   auto to_hung = send(streams, 2);
   auto to_good = send(streams, 3);
   ASSERT_EQ(to_good.wait_for(10s), std::future_status::ready);
@@ -122,77 +155,77 @@ TEST_F(SnapshotSenderTest, ReceiverThatHangsHoldsUpNobodyElse) {
 }
 
 TEST_F(SnapshotSenderTest, ReceiverThatTakesNothingIsGivenUp) {
-  SnapshotSender streams(*store.database, way, [] { return true; }, Milliseconds(100));
+  SnapshotSender streams(*store.database, *store.pool, way, [] { return true; }, Milliseconds(100));
   auto to_hung = send(streams, 2);
   ASSERT_EQ(to_hung.wait_for(10s), std::future_status::ready);
   EXPECT_FALSE(to_hung.get());
 }
 
-TEST_F(SnapshotSenderTest, ReceiverIsNotSentAgainWhatItInstalled) {
-  SnapshotSender streams(*store.database, way, [] { return true; });
-  EXPECT_TRUE(send(streams, 3).get());
-  EXPECT_EQ(good.entries, (std::vector<std::uint64_t>{1, 2}));
-  good.entries.clear();
-  EXPECT_TRUE(send(streams, 3).get());
-  EXPECT_TRUE(good.entries.empty());
-  // The receiver keeps refusing, as if it had lost its entries.
-  good.installs = false;
-  for (int i = 0; i < 100 && good.entries.empty(); ++i)
-    EXPECT_FALSE(send(streams, 3).get());
-  EXPECT_EQ(good.entries, (std::vector<std::uint64_t>{1, 2}));
+TEST_F(SnapshotSenderTest, OnlyTheEntriesThatTheFollowerLacksPrecedeTheState) {
+  source.follower->held = raft::Index(1);
+  EXPECT_TRUE(installs());
+  EXPECT_EQ(good.entries, (std::vector<std::uint64_t>{2}));
+  EXPECT_EQ(good.order, "es");
+  EXPECT_TRUE(source.keeps_log);
 }
 
-TEST_F(SnapshotSenderTest, ReceiverThatMayBeOfTheFirstReleaseIsSentAllEachTime) {
-  SnapshotSender streams(*store.database, way, [] { return true; });
-  EXPECT_TRUE(send(streams, 3, false).get());
-  EXPECT_TRUE(send(streams, 3, false).get());
-  EXPECT_EQ(good.entries, (std::vector<std::uint64_t>{1, 2, 1, 2}));
+TEST_F(SnapshotSenderTest, ThePreviousReleaseGetsTheStateFirst) {
+  source.follower->cluster_id.reset();
+  EXPECT_TRUE(installs());
+  EXPECT_EQ(good.entries, (std::vector<std::uint64_t>{1, 2}));
+  EXPECT_EQ(good.order, "see");
+}
+
+TEST_F(SnapshotSenderTest, TheEntriesFollowANewerSnapshot) {
+  source.on_list = [this] { write_snapshot(3); };
+  EXPECT_TRUE(installs());
+  EXPECT_EQ(good.order, "eees");
+}
+
+TEST_F(SnapshotSenderTest, AFollowerThatHasStagedMoreWaitsForANewerSnapshot) {
+  source.follower->held = raft::Index(3);
+  EXPECT_FALSE(installs());
+  EXPECT_EQ(source.provided, raft::Index(3));
+  EXPECT_EQ(good.order, "");
+  write_snapshot(3);
+  EXPECT_TRUE(installs());
+  EXPECT_EQ(good.order, "s");
 }
 
 TEST_F(SnapshotSenderTest, PartsThatMakeUpForGrowthAreNotPaced) {
-  std::once_flag once;
-  // Called as the first part is sent: a megabyte stays in the store, and the log goes on.
-  SnapshotSender streams(*store.database, way, [&] {
-    std::call_once(once, [this] {
-      store.write({{group_one, {}, {storage::make_entry(1, 4, std::string(1'000'000, 'm'))}}});
-      store.log->compact(group_one, raft::Index(5));
-      store.write({storage::append_write(1, 5, 5)});
-    });
-    return true;
-  });
-  EXPECT_TRUE(send(streams, 3).get());
-  EXPECT_GE(good.unpaced, 5) << "twice the growth, in parts of 300 kB, less the first part";
-  EXPECT_LE(good.unpaced, 7) << "the last two parts are small";
+  // During the transfer, a megabyte stays in the store, and the log goes on.
+  source.on_list = [this] {
+    store.write({{group_one, {}, {storage::make_entry(1, 4, std::string(1'000'000, 'm'))}}});
+    store.log->compact(group_one, raft::Index(5));
+    store.write({storage::append_write(1, 5, 5)});
+  };
+  EXPECT_TRUE(installs());
+  EXPECT_EQ(good.unpaced, 9) << "two entries, twice the growth in parts of 300 kB, and the last";
 }
 
-TEST_F(SnapshotSenderTest, AnEntryThatWasSettledMeanwhileIsListed) {
+TEST_F(SnapshotSenderTest, AnEntryThatWasSettledMeanwhileIsLeftOut) {
   delete_first_entry();
-  required = {{raft::Index(2), raft::Index(2)}};
-  SnapshotSender streams(*store.database, way, [] { return false; });
-  EXPECT_TRUE(send(streams, 3).get());
+  source.named = {{raft::Index(2), raft::Index(2)}};
+  EXPECT_TRUE(installs());
   EXPECT_EQ(good.entries, (std::vector<std::uint64_t>{2}));
-  EXPECT_EQ(good.settled, (std::vector<std::uint64_t>{1, 1}));
 }
 
-TEST_F(SnapshotSenderTest, NoSnapshotIsCompletedUntilAMissingEntryIsRepaired) {
+TEST_F(SnapshotSenderTest, ATransferDoesNotPassAMissingEntryUntilItIsRepaired) {
   delete_first_entry();
-  std::vector<raft::Index> reported;
-  storage::watch_damage(*store.database, [&](const auto& one) { reported.push_back(one.index); });
-  SnapshotSender streams(*store.database, way, [] { return false; });
-  EXPECT_FALSE(send(streams, 3).get());
-  EXPECT_EQ(reported, std::vector{raft::Index(1)});
-  good.entries.clear();
-  EXPECT_FALSE(send(streams, 3).get());
-  EXPECT_TRUE(good.entries.empty()) << "the transfer is not repeated in vain";
+  std::set<raft::Index> reported;
+  storage::watch_damage(*store.database, [&](const auto& one) { reported.insert(one.index); });
+  EXPECT_FALSE(installs());
+  EXPECT_EQ(reported, std::set{raft::Index(1)});
+  EXPECT_EQ(good.through, 0u);
   store.log->rewrite_entry(group_one, storage::make_entry(1, 1, "copy"), [] {});
   store.committer->flush();
-  EXPECT_TRUE(send(streams, 3).get());
+  EXPECT_TRUE(installs());
   EXPECT_EQ(good.entries, (std::vector<std::uint64_t>{1, 2}));
   storage::watch_damage(*store.database, nullptr);
 }
 
 TEST_F(SnapshotSenderTest, NodeThatNobodyKnowsIsToldAsFailed) {
-  SnapshotSender streams(*store.database, way, [] { return true; });
+  SnapshotSender streams(*store.database, *store.pool, way, [] { return true; });
   auto nowhere = send(streams, 9);
   ASSERT_EQ(nowhere.wait_for(10s), std::future_status::ready);
   EXPECT_FALSE(nowhere.get());

@@ -28,7 +28,7 @@ struct TlsEnd {
   explicit TlsEnd(tls::Purpose purpose = tls::Purpose::node, const std::string& host = "127.0.0.1",
                   const std::string& own_secret = "", int port = 0) {
     node_tls->set_material(material_for(purpose, host));
-    peers = Peers::listen("127.0.0.1:" + std::to_string(port), *store.database,
+    peers = Peers::listen("127.0.0.1:" + std::to_string(port), *store.database, *store.pool,
                           [] { return false; }, {"127.0.0.1:1", own_secret, false, node_tls})
                 .value();
     peers->answers().on<Register>([](const auto&, const auto& respond) { respond({}); });
