@@ -4,8 +4,10 @@
 
 #include <string>
 
+#include "storage/disk/record_filter.h"
 #include "storage/group_state.h"
 #include "storage/integrity/state_copy.h"
+#include "storage/log_records.h"
 
 namespace warren::storage {
 
@@ -50,6 +52,28 @@ void EntryStager::put(raft::Index applied, std::span<const raft::Entry> entries,
   group.staged->through = through;
   put_record();
   stager_.flush();
+}
+
+// Those beside the replica's own log stay, because a range would take that log with it.
+void EntryStager::drop(const IndexRuns& settled) {
+  const GroupLog::Group& group = log_.at(group_);
+  if (!group.staged || group.staged->through <= group.last) return;
+  IndexRuns runs = intersection_of(settled, {{group.last.next(), group.staged->through}});
+  if (runs.empty()) return;
+  DeletedEntries deleted{runs.front().first, runs.back().last, 0};
+  for (const IndexRange& run : runs)
+    deleted.count += run.last.value - run.first.value + 1;
+  Commit commit;
+  commit.urgent = false;
+  commit.fill = [family = log_.database_.log(), id = group_, generation = group.staged->generation,
+                 runs = std::move(runs)](rocksdb::WriteBatch& batch) {
+    for (const IndexRange& run : runs)
+      delete_log_records(batch, family, id, run, [&](raft::Index) { return generation; });
+  };
+  commit.done = [filter = log_.filter_, id = group_, deleted] {
+    if (filter != nullptr) filter->note_deleted(id, deleted);
+  };
+  log_.committer_.submit(std::move(commit));
 }
 
 // A range would take the log's entries with it, so it covers only what follows them.

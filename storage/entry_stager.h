@@ -13,6 +13,7 @@
 #include "raft/types.h"
 #include "storage/database.h"
 #include "storage/group_log.h"
+#include "storage/index_runs.h"
 #include "storage/keys.h"
 #include "storage/part_stager.h"
 
@@ -26,6 +27,8 @@ class EntryStager {
   // `entries` are all live ones up to `through` that the replica lacks, and maybe some that it has.
   // Those up to `applied` are its own.
   void put(raft::Index applied, std::span<const raft::Entry> entries, raft::Index through);
+  // Deletes the staged ones among these entries, which no snapshot needs any more.
+  void drop(const IndexRuns& settled);
   // Calls `then` on the reactor, maybe at once, when the disk has caught up so far that more may be
   // put. It is called even if this object is dropped. One at a time.
   void when_room(std::function<void()> then) { stager_.when_room(std::move(then)); }

@@ -18,8 +18,6 @@ namespace warren::storage {
 namespace {
 
 constexpr std::size_t entry_overhead = 96;  // keys, headers and the entry's own struct, about
-// Wider than this, one range tombstone is cheaper than one for each entry.
-constexpr std::uint64_t single_deletes = 8;
 
 // The commit index is a hint that may lag: written with each message that is synced alone, it would
 // be a fiftieth of all that is written.
@@ -413,15 +411,9 @@ void GroupLog::delete_entries(raft::GroupId id, const std::vector<IndexRange>& r
   commit.bytes = entry_overhead * ranges.size();
   commit.urgent = false;
   commit.fill = [this, id, ranges, installed = group.installed](rocksdb::WriteBatch& batch) {
-    for (const IndexRange& range : ranges) {
-      if (range.last.value - range.first.value >= single_deletes) {
-        batch.DeleteRange(database_.log(), log_key(id, range.first, 0),
-                          log_key(id, range.last.next(), 0));
-        continue;
-      }
-      for (raft::Index index = range.first; index <= range.last; index = index.next())
-        batch.Delete(database_.log(), log_key(id, index, generation_of(installed, index)));
-    }
+    for (const IndexRange& range : ranges)
+      delete_log_records(batch, database_.log(), id, range,
+                         [&](raft::Index index) { return generation_of(installed, index); });
   };
   commit.done = [filter = filter_, id, deleted] {
     if (filter != nullptr) filter->note_deleted(id, deleted);

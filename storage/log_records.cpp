@@ -1,6 +1,7 @@
 #include "storage/log_records.h"
 
 #include <rocksdb/utilities/debug.h>
+#include <rocksdb/write_batch.h>
 
 #include <algorithm>
 #include <utility>
@@ -70,6 +71,19 @@ ReadEntry read_record(const Database& database, const LogKey& key, EntryData dat
   result.error = (file.empty() ? database.directory() : file) + ": " +
                  (status.ok() ? "malformed record" : status.ToString());
   return result;
+}
+
+void delete_log_records(rocksdb::WriteBatch& batch, rocksdb::ColumnFamilyHandle* family,
+                        raft::GroupId group, IndexRange range,
+                        const std::function<Generation(raft::Index)>& generation_at) {
+  // Wider than this, one range tombstone is cheaper than one for each entry.
+  constexpr std::uint64_t single_deletes = 8;
+  if (range.last.value - range.first.value >= single_deletes) {
+    batch.DeleteRange(family, log_key(group, range.first, 0), log_key(group, range.last.next(), 0));
+    return;
+  }
+  for (raft::Index index = range.first; index <= range.last; index = index.next())
+    batch.Delete(family, log_key(group, index, generation_at(index)));
 }
 
 RecordRange::RecordRange(const Database& database, raft::GroupId group, raft::Index first,

@@ -4,9 +4,11 @@
 
 #include <rocksdb/db.h>
 
+#include <functional>
 #include <memory>
 #include <string>
 
+#include "storage/index_runs.h"
 #include "storage/integrity/damage_reports.h"
 #include "storage/keys.h"
 #include "storage/read_pool.h"
@@ -19,6 +21,11 @@ std::string blob_file_of(const Database& database, const std::string& key);
 // An error starts with the name of the file, and is the same for all records that share its cause.
 ReadEntry read_record(const Database& database, const LogKey& key,
                       EntryData data = EntryData::copied);
+
+// A wide range is deleted in all generations, and a narrow one only in those of `generation_at`.
+void delete_log_records(rocksdb::WriteBatch& batch, rocksdb::ColumnFamilyHandle* family,
+                        raft::GroupId group, IndexRange range,
+                        const std::function<Generation(raft::Index)>& generation_at);
 
 // The records of one group from `first` up to, not including, `end`. RocksDB reads a value as soon
 // as it reaches its key, so without the bound a damaged record beyond it would fail the iteration.

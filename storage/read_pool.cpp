@@ -42,7 +42,9 @@ struct ReadPool::Request {
 unsigned ReadPool::thread_limit(std::size_t setting, std::size_t reactors) {
   const std::size_t by_default =
       std::clamp(readers_per_reactor * reactors, min_default_readers, max_default_readers);
-  return static_cast<unsigned>(setting > 0 ? setting : by_default);
+  // One job may wait for space on a full disk, while consumers must read to free some.
+  return setting > 0 ? std::max(static_cast<unsigned>(setting), permanent_readers)
+                     : static_cast<unsigned>(by_default);
 }
 
 ReadPool::ReadPool(Database& database, unsigned max_threads)

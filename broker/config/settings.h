@@ -151,7 +151,7 @@ struct Settings : PluginSettings {
   std::uint64_t entry_cache = 67108864;       // recent entries of all groups
   // If not, they grow with the index of stored messages. Filled in by load.
   bool memory_limit_given = false, entry_cache_given = false;
-  std::uint64_t snapshot_after = 67108864;    // octets of log
+  std::uint64_t snapshot_after = 67108864;  // octets of log
   Milliseconds snapshot_interval{30000};
   bool compression = true;
 

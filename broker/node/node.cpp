@@ -18,6 +18,7 @@
 #include "broker/inspect/node/query_server.h"
 #include "broker/net/listener.h"
 #include "broker/node/alarms/disk_stall_watch.h"
+#include "broker/node/alarms/index_memory.h"
 #include "broker/node/alarms/node_notices.h"
 #include "broker/node/alarms/resource_watch.h"
 #include "broker/node/alarms/security_check.h"
@@ -53,6 +54,7 @@
 #include "broker/runtime/inherited.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/reactor.h"
+#include "broker/runtime/resources.h"
 #include "broker/runtime/service_manager.h"
 #include "broker/runtime/spare_port.h"
 #include "broker/runtime/system_clock.h"
@@ -105,14 +107,26 @@ std::shared_ptr<FailureFile> open_failures(const config::Settings& settings,
   return std::make_shared<FailureFile>(settings.data_dir + "/replica-failures", identity.disk_id());
 }
 
-// A trimmer loads its group's snapshot, which must not be one that crashes.
+// A group's index is at most as large as all of them. A small one always fits.
+bool has_room_for_copy(const IndexMemory& index, std::uint64_t configured_memory) {
+  constexpr std::uint64_t small_index_bytes = 32u << 20;
+  if (index.of_states < small_index_bytes) return true;
+  const std::uint64_t memory =
+      configured_memory != 0 ? configured_memory : runtime::memory_octets();
+  return runtime::resident_octets() + index.of_states < memory / 4 * 3;
+}
+
+// A trimmer loads its group's snapshot, which must neither crash nor exhaust the memory.
 storage::MakeTrimmer trimmers_for(const std::shared_ptr<FailureFile>& failures,
-                                  const queue_group::IndexGauge& gauge) {
-  return [failures, gauge](raft::GroupId group, storage::SnapshotReader& reader) {
+                                  const std::shared_ptr<IndexMemory>& index,
+                                  std::uint64_t configured_memory) {
+  return [=](raft::GroupId group, storage::SnapshotReader& reader) {
     const auto failure = failures->find(GroupId(group.value));
     const bool crashes =
         failure && failure->step.is_snapshot && failure->step.index == reader.meta().index;
-    return crashes ? nullptr : queue_group::EntryTrimmer::make(group, reader, gauge);
+    return crashes || !has_room_for_copy(*index, configured_memory)
+               ? nullptr
+               : queue_group::EntryTrimmer::make(group, reader, gauge_of(index));
   };
 }
 
@@ -234,8 +248,8 @@ Result<void> Node::open_storage(const std::atomic<bool>& stopping) {
   if (!identity) return fail(ReplyCode::internal_error, storage::text_of(identity.error()));
   identity_ = std::make_unique<storage::Identity>(std::move(*identity));
   space_reclaimer_ = std::make_unique<storage::SpaceReclaimer>(
-      *database_,
-      trimmers_for(open_failures(settings_, *identity_), gauge_of(health_.index_memory())));
+      *database_, trimmers_for(open_failures(settings_, *identity_), health_.index_memory(),
+                               settings_.total_memory));
   if (auto named = take_name_of_store(); !named) return named;
   auto history = storage::DiskStoreHistory::begin_run(*database_, *committer_);
   if (!history) return fail(ReplyCode::internal_error, storage::text_of(history.error()));

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <future>
 #include <string>
 #include <utility>
@@ -22,6 +23,7 @@ constexpr std::size_t part_bytes = 256u << 10;
 constexpr Milliseconds repair_poll_period{50};
 constexpr int most_repair_polls = 60;
 constexpr int most_missing_reported = 256;
+constexpr std::uint64_t least_bytes_between_settled = 64u << 20;
 
 // A part of the state is sent as one chunk: the key's length, the key, then the data.
 std::string encode_chunk(const storage::SnapshotPart& part) {
@@ -72,10 +74,20 @@ bool SnapshotTransfer::prepare() {
   return true;
 }
 
+bool SnapshotTransfer::keep_log() {
+  const auto keep = [](SnapshotSource& source) {
+    source.keep_log();
+    return true;
+  };
+  return ask<bool>(keep).has_value();
+}
+
 bool SnapshotTransfer::send(proto::SnapshotPart part) {
   part.MergeFrom(head_);
   part.set_after(sent_.value);
-  part.set_unpaced(credit_.covers(part.ByteSizeLong(), entries_.retained_bytes()));
+  const std::size_t bytes = part.ByteSizeLong();
+  sent_bytes_ += bytes;
+  part.set_unpaced(credit_.covers(bytes, entries_.retained_bytes()));
   return write_(std::move(part));
 }
 
@@ -128,22 +140,50 @@ bool SnapshotTransfer::send_entries(raft::Index limit) {
   return true;
 }
 
+// Names the entries that this stream has staged, and that have been settled since.
+bool SnapshotTransfer::send_settled() {
+  for (raft::Index after = start_.held; after < sent_;) {
+    const auto window = ask<SnapshotSource::Window>(
+        [after, limit = sent_](auto& source) { return source.list(after, limit); });
+    if (!window) return false;
+    proto::SnapshotPart part;
+    for (const storage::IndexRange& run :
+         storage::difference_of({{after.next(), window->through}}, window->entries)) {
+      part.add_settled(run.first.value);
+      part.add_settled(run.last.value);
+    }
+    if (!send(std::move(part))) return false;
+    after = window->through;
+  }
+  return true;
+}
+
 // Returns the snapshot that the staged entries have reached. The first part is empty: it makes the
 // follower discard entries that it has staged before a forced recovery.
 std::unique_ptr<storage::SnapshotReader> SnapshotTransfer::stage_entries() {
   if (!send({})) return nullptr;
+  // A follower that gains only slowly must not collect all that expires meanwhile. It hears of that
+  // whenever it has received as much again as in the first round.
+  std::uint64_t interval = 0, next_settled = 0;
   while (const auto newest = entries_.snapshot_index()) {
     if (*newest > sent_) {
       if (!send_entries(*newest)) return nullptr;
+      if (sent_bytes_ < next_settled) continue;
+      if (interval == 0)
+        interval = std::max(sent_bytes_, least_bytes_between_settled);
+      else if (!send_settled())
+        return nullptr;
+      next_settled = sent_bytes_ + interval;
       continue;
     }
     // A former leader may have staged entries beyond this replica's snapshot.
-    const bool is_too_old = *newest < sent_;
-    const auto asked = ask<bool>([is_too_old, index = sent_](SnapshotSource& source) {
-      is_too_old ? source.provide(index) : source.keep_log();
-      return true;
-    });
-    if (!asked || is_too_old) return nullptr;
+    if (*newest < sent_) {
+      job_.with_source([index = sent_](SnapshotSource* source) {
+        if (source != nullptr) source->provide(index);
+      });
+      return nullptr;
+    }
+    if (!keep_log()) return nullptr;
     auto snapshot = storage::SnapshotReader::open(database_, raft::GroupId(job_.group.value));
     if (!snapshot || snapshot->meta().index == sent_) return snapshot;
   }
@@ -166,6 +206,7 @@ bool SnapshotTransfer::send_state(storage::SnapshotReader& snapshot) {
 
 std::optional<raft::Index> SnapshotTransfer::run(Write write) {
   write_ = std::move(write);
+  if (!start_.cluster_id && !start_.state_only && !keep_log()) return std::nullopt;
   auto snapshot = start_.cluster_id && !start_.state_only
                       ? stage_entries()
                       : storage::SnapshotReader::open(database_, raft::GroupId(job_.group.value));

@@ -4,6 +4,7 @@
 // docs/internals/decisions/0073-catching-up.md.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -33,6 +34,8 @@ class SnapshotTransfer {
   template <typename Answer>
   std::optional<Answer> ask(std::function<Answer(SnapshotSource&)> question);
   std::unique_ptr<storage::SnapshotReader> stage_entries();
+  bool keep_log();
+  bool send_settled();
   bool send_entries(raft::Index limit);
   std::optional<storage::LiveEntryReader::Batch> read_batch(const storage::IndexRuns& wanted);
   bool send_state(storage::SnapshotReader& snapshot);
@@ -47,6 +50,7 @@ class SnapshotTransfer {
   raft::Index sent_;          // the follower has, or was sent, all live entries up to here
   proto::SnapshotPart head_;  // the fields that every part carries
   GrowthCredit credit_;
+  std::uint64_t sent_bytes_ = 0;
 };
 
 }  // namespace warren::peers

@@ -39,7 +39,12 @@ Group::Group(GroupId id, const GroupContext& context, bool abstains, BootTime no
           id_, context.config.snapshots, context.store, replica_,
           [this] {
             const raft::Driver& driver = context_.driver;
-            return LogReaders{status_.is_leader, driver.progress(id_), driver.groups().size()};
+            LogReaders readers{status_.is_leader, driver.progress(id_), driver.groups().size()};
+            // Raft reports no progress for a member that abstains.
+            for (raft::MemberProgress& one : readers.followers)
+              if (one.match == raft::Index() && !one.in_snapshot)
+                one.match = held_by(one.member).value_or(raft::Index());
+            return readers;
           },
           now),
       rounds_(2 * heartbeat_interval(context.config.raft), longest_lease(context.config)),

@@ -230,9 +230,6 @@ void SpaceReclaimer::look() {
 SpaceUse SpaceReclaimer::use() const {
   SpaceUse use = listing_.sum();
   use.deleted = filter_.deleted();
-  // The write-ahead log decides about a sweep only if the files are too small for one, and then the
-  // directory is small too.
-  if (use.deleted > 0 && use.bytes() < config_.min_gain_bytes) use.wal_bytes = wal_bytes(database_);
   std::error_code error;
   const auto space = std::filesystem::space(database_.directory(), error);
   use.free = error ? 0 : space.available;
@@ -256,10 +253,15 @@ bool SpaceReclaimer::is_quiet() {
 void SpaceReclaimer::sweep_if_due(bool quiet) {
   const auto unswept = Clock::now() - swept_at_;
   sweep_released();
-  const SpaceUse found = use();
-  if (is_sweep_due(config_, found, unswept >= sweep_delay) ||
-      ((quiet || unswept >= long_sweep_delay) && may_sweep_pay(config_, found)))
-    sweep();
+  SpaceUse found = use();
+  if (is_sweep_due(config_, found, unswept >= sweep_delay)) return sweep();
+  if (!quiet && unswept < long_sweep_delay) return;
+  // Measuring the write-ahead log lists the directory, so it is done only if the result decides.
+  SpaceUse with_large_wal = found;
+  with_large_wal.wal_bytes = config_.min_gain_bytes;
+  if (!may_sweep_pay(config_, with_large_wal)) return;
+  if (found.bytes() < config_.min_gain_bytes) found.wal_bytes = wal_bytes(database_);
+  if (may_sweep_pay(config_, found)) sweep();
 }
 
 // Compacts the deleted key ranges, so that tombstones remove their keys. Blobs are not moved.

@@ -391,7 +391,7 @@ Seeds records() {
           {"log_start", chosen(2, storage::encode(storage::LogStart{}))},
           {"snapshot", chosen(3, storage::encode(storage::SnapshotRecord{}))},
           {"installed", chosen(4, storage::encode(std::vector{storage::InstalledRange{}}))},
-          {"begun", chosen(5, storage::encode(storage::Begun{}))},
+          {"staged", chosen(5, storage::encode(storage::Staged{.cluster_id = 7}))},
           {"clock", chosen(6, storage::encode(storage::ClockRecord{"boot", 5, 6}))},
           {"configuration", chosen(7, raft::encode_configuration(configuration))}};
 }

@@ -20,8 +20,8 @@ class SnapshotNeeds {
  public:
   explicit SnapshotNeeds(Lane& lane);
   void add(const storage::SnapshotPart& part);  // in the order of their keys
-  // Call it once, after the last part. It frees the decoded state. The result is empty if a part is
-  // malformed, which loading the snapshot reports.
+  // Call it once, after the last part, on any thread. It frees the decoded state. The result is
+  // empty if a part is malformed, which loading the snapshot reports.
   storage::IndexRuns take(raft::Index through);
 
  private:

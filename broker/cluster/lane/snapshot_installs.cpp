@@ -20,6 +20,13 @@ std::optional<storage::SnapshotPart> decode_chunk(const std::string& chunk) {
   return storage::SnapshotPart{chunk.substr(1, length), chunk.substr(1 + length)};
 }
 
+storage::IndexRuns settled_of(const proto::SnapshotPart& part) {
+  storage::IndexRuns runs;
+  for (int at = 0; at + 1 < part.settled_size(); at += 2)
+    storage::add_run(runs, {raft::Index(part.settled(at)), raft::Index(part.settled(at + 1))});
+  return runs;
+}
+
 std::optional<std::uint64_t> cluster_id_of(const proto::SnapshotPart& part) {
   return part.has_cluster_id() ? std::optional(part.cluster_id()) : std::nullopt;
 }
@@ -61,7 +68,7 @@ bool PendingInstall::begin(const proto::SnapshotPart& part) {
       std::make_unique<storage::SnapshotInstall>(log_, raft_group::raft_id(group_), applied_);
   present_ = {{raft::Index(), applied_}};
   if (!part.has_cluster_id() && group_ != catalog_group_id && applied_ < meta_.index)
-    needs_ = std::make_unique<SnapshotNeeds>(lane_);
+    needs_ = std::make_shared<SnapshotNeeds>(lane_);
   return true;
 }
 
@@ -72,8 +79,6 @@ bool PendingInstall::put(proto::SnapshotPart& part) {
     install_->put_part(decoded->key, decoded->octets);
     if (needs_) needs_->add(*decoded);
   }
-  if (needs_ && (part.chunks().empty() || part.last()))
-    needed_ = std::exchange(needs_, nullptr)->take(meta_.index);
   if (part.live_entries().empty()) return true;
   const raft::Index through(part.live_entries().rbegin()->index());
   if (through > meta_.index) return false;
@@ -87,11 +92,7 @@ bool PendingInstall::put(proto::SnapshotPart& part) {
 // A node of 0.5.0 does not say which entries were settled during the transfer. Its next snapshot
 // shows it: settled entries are not named again, but those that damage hides are missing again.
 // Another leader's snapshot shows nothing, because its store may have other gaps.
-bool PendingInstall::is_complete(const proto::SnapshotPart& last) {
-  storage::IndexRuns missing =
-      storage::difference_of(storage::difference_of(needed_, present_),
-                             {{raft::Index(), may_lack_through(lane_, group_)}});
-  const raft::Term term(last.term());
+bool PendingInstall::is_complete(raft::Term term, storage::IndexRuns missing) {
   Refusal& before = refusals_[group_];
   const bool is_retry = before.term == term && !before.missing.empty();
   const bool is_repeated = is_retry && !storage::intersection_of(missing, before.missing).empty();
@@ -122,13 +123,29 @@ void PendingInstall::take(proto::SnapshotPart part, std::function<void(bool)> do
         !group->may_stage(raft::Term(part.term()), part.cluster_id(), raft::Index(part.after())))
       return done(false);
     stage(part, group->applied(), raft::Index(part.through()));
+    stager_->drop(settled_of(part));
     return stager_->when_room(go_on);
   }
   if ((!install_ && !begin(part)) || has_lost_entries() || !put(part)) return done(false);
   if (!part.live_entries().empty() && !part.last()) return stager_->when_room(go_on);
   if (!part.last()) return install_->when_room(go_on);
-  if (!is_complete(part)) return done(false);
+  if (needs_) return check_and_commit(raft::Term(part.term()), std::move(done));
   commit(std::move(done));
+}
+
+// The stream waits for `done`, so this object outlives the job.
+void PendingInstall::check_and_commit(raft::Term term, Taken done) {
+  const storage::IndexRuns excused{{raft::Index(), may_lack_through(lane_, group_)}};
+  auto check = [this, term, excused, needs = std::exchange(needs_, nullptr),
+                done = std::move(done)] {
+    auto missing =
+        storage::difference_of(needs->take(meta_.index), storage::union_of(present_, excused));
+    return [this, term, done, missing = std::move(missing)] {
+      if (has_lost_entries() || !is_complete(term, missing)) return done(false);
+      commit(done);
+    };
+  };
+  lane_.groups().store().run_in_background(raft_group::raft_id(group_), std::move(check));
 }
 
 void PendingInstall::commit(Taken done) {

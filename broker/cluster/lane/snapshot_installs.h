@@ -55,7 +55,8 @@ class PendingInstall {
   bool begin(const proto::SnapshotPart& part);
   bool put(proto::SnapshotPart& part);
   bool has_lost_entries();
-  bool is_complete(const proto::SnapshotPart& last);
+  bool is_complete(raft::Term term, storage::IndexRuns missing);
+  void check_and_commit(raft::Term term, Taken done);
   void commit(Taken done);
 
   Lane& lane_;
@@ -68,8 +69,8 @@ class PendingInstall {
   std::optional<storage::EntryStager> stager_;
   std::unique_ptr<storage::SnapshotInstall> install_;
   // For a sender that does not stage its entries first.
-  std::unique_ptr<SnapshotNeeds> needs_;  // null once the state has arrived
-  storage::IndexRuns needed_, present_;
+  std::shared_ptr<SnapshotNeeds> needs_;
+  storage::IndexRuns present_;
   runtime::Timer pause_;
 };
 

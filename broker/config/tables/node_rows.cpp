@@ -60,7 +60,7 @@ Rows node_rows() {
        "cores, rounded up",
        0, 64},
       {"warren.reader_threads", Unit::none, &S::reader_threads,
-       "The most threads that read old messages from the disk at once. A node keeps two, and "
+       "The most threads that read old messages from the disk at once. A node always has two, and "
        "starts the others when reads wait for the disk. 0 means four per reactor, from 16 to 32",
        0, 256},
       {"warren.ignore_rabbitmq_data", Unit::flag, &S::ignore_rabbitmq_data,

@@ -6,7 +6,7 @@ import time
 import pytest
 import timing
 from catching_up import MIB, Writer, assert_states_agree, lead
-from filled_stores import START_S, Rows, start
+from filled_stores import Rows, start
 from metrics_page import scrape
 from warren_cluster import wait_until
 

@@ -41,7 +41,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       check(octets, decode_installed);
       break;
     case 5:
-      check(octets, decode_begun);
+      check(octets, decode_staged);
       break;
     case 6:
       check(octets, decode_clock);

@@ -58,7 +58,8 @@ class Partition:
             metadata = client.call(METADATA, 1, topics=[name])
         nodes = {one.id: int(one.rack.removeprefix("node")) for one in metadata.brokers}
         self.leader = nodes[metadata.topics[0].partitions[0].leader]
-        self.follower_id, self.follower = next(one for one in nodes.items() if one[1] != self.leader)
+        self.follower_id, self.follower = next(
+            one for one in nodes.items() if one[1] != self.leader)
         self.zone = f"node{self.follower}"
         self.connect = lambda node=self.leader: stack.enter_context(
             Reader(cluster.kafka_address(node)))

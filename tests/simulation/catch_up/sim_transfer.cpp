@@ -72,9 +72,12 @@ void SimTransfer::open() {
   const auto install = std::make_shared<SimInstall>(cluster_, *follower, job_.group, job_.to);
   follower->keep(install);
   install_ = install;
+  sent_at_ = world_.now();
   if (start_->cluster_id && !start_->state_only) {
     cluster_.catch_up.on_transfer(job_, sent_);
     send({}, [this] { stage_entries(); });
+  } else if (!start_->state_only && !cluster_.process(self_)->catches_up_as_released()) {
+    ask([](peers::SnapshotSource& source) { source.keep_log(); }, [this] { send_state(); });
   } else {
     send_state();
   }
@@ -97,7 +100,7 @@ void SimTransfer::stage_entries() {
 }
 
 // A sender of 0.5.0 lists nothing: it sends whatever its store has.
-void SimTransfer::send_entries(raft::Index limit, Step then) {
+void SimTransfer::send_entries(raft::Index limit, const Step& then) {
   if (sent_ >= limit) return then();
   const Step again = [this, limit, then] { send_entries(limit, then); };
   if (cluster_.process(self_)->catches_up_as_released()) window_ = {{{sent_.next(), limit}}, limit};

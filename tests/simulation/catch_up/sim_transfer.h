@@ -32,7 +32,7 @@ class SimTransfer : public std::enable_shared_from_this<SimTransfer> {
   NodeId target() const { return NodeId(job_.to.node); }
   void open();
   void stage_entries();
-  void send_entries(raft::Index limit, Step then);
+  void send_entries(raft::Index limit, const Step& then);
   void send_batch(Step then);
   void send_state();
   void send(SimPart part, Step then);

@@ -159,6 +159,7 @@ TEST(ReadPool, TheLimitFollowsTheReactorsUnlessItIsSet) {
   EXPECT_EQ(ReadPool::thread_limit(0, 6), 24u);
   EXPECT_EQ(ReadPool::thread_limit(0, 64), 32u);
   EXPECT_EQ(ReadPool::thread_limit(3, 8), 3u);
+  EXPECT_EQ(ReadPool::thread_limit(1, 8), 2u);
 }
 
 }  // namespace

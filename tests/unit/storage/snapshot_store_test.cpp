@@ -270,6 +270,16 @@ TEST_F(SnapshotStoreTest, StagingStartsAgainInAStoreThatThePreviousReleaseMayOpe
   EXPECT_EQ(log_records(), 10u);
 }
 
+TEST_F(SnapshotStoreTest, SettledEntriesLeaveTheStagedOnesButNotTheLog) {
+  std::vector<raft::Entry> entries;
+  for (std::uint64_t index = 11; index <= 40; ++index)
+    entries.push_back(make_entry(3, index, "staged"));
+  stage(6, entries, 40);
+  EntryStager(*store->log, group_one, 7).drop({{Index(1), Index(30)}, {Index(35), Index(35)}});
+  EXPECT_EQ(log_records(), 19u);
+  EXPECT_EQ(data(10), "1:10");
+}
+
 TEST_F(SnapshotStoreTest, StagedEntriesAreDiscardedWhenTheLogContinues) {
   stage(6, {make_entry(3, 8, "live 8"), make_entry(3, 11, "live"), make_entry(3, 20, "live")}, 25);
   store->write({append_write(1, 11, 12)});

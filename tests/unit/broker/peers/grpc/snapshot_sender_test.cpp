@@ -40,6 +40,7 @@ class Follower final : public proto::Raft::Service {
   std::vector<std::uint64_t> entries;  // received
   std::string order;                   // e for a part with entries, s for the first with state
   std::uint64_t through = 0;
+  std::vector<std::uint64_t> settled;
   int unpaced = 0;  // parts
 
  private:
@@ -55,6 +56,7 @@ class Follower final : public proto::Raft::Service {
         entries.push_back(entry.index());
       if (!part.live_entries().empty()) order += 'e';
       if (!part.chunks().empty() && !order.contains('s')) order += 's';
+      settled.insert(settled.end(), part.settled().begin(), part.settled().end());
       through = std::max(through, part.through());
     }
     result->set_installed(has_last);
@@ -72,7 +74,7 @@ struct Source final : SnapshotSource {
   std::optional<Start> start() override { return follower; }
   Window list(raft::Index after, raft::Index) override {
     if (on_list) std::exchange(on_list, nullptr)();
-    return {{{after.next(), after.next()}}, after.next()};
+    return {storage::intersection_of(listed, {{after.next(), after.next()}}), after.next()};
   }
   storage::IndexRuns required(const storage::IndexRuns& absent) override {
     return storage::intersection_of(absent, named);
@@ -81,7 +83,7 @@ struct Source final : SnapshotSource {
   void keep_log() override { keeps_log = true; }
 
   std::optional<Start> follower = Start{raft::Index(), 7};
-  storage::IndexRuns named{{raft::Index(1), storage::highest_index}};
+  storage::IndexRuns named{{raft::Index(1), storage::highest_index}}, listed = named;
   std::function<void()> on_list;
   raft::Index provided;
   bool keeps_log = false;
@@ -174,12 +176,26 @@ TEST_F(SnapshotSenderTest, ThePreviousReleaseGetsTheStateFirst) {
   EXPECT_TRUE(installs());
   EXPECT_EQ(good.entries, (std::vector<std::uint64_t>{1, 2}));
   EXPECT_EQ(good.order, "see");
+  EXPECT_TRUE(source.keeps_log);
 }
 
 TEST_F(SnapshotSenderTest, TheEntriesFollowANewerSnapshot) {
   source.on_list = [this] { write_snapshot(3); };
   EXPECT_TRUE(installs());
   EXPECT_EQ(good.order, "eees");
+}
+
+TEST_F(SnapshotSenderTest, AFollowerThatDoesNotGainHearsWhatHasExpired) {
+  source.follower->held = raft::Index(1);
+  source.on_list = [this] {
+    for (std::uint64_t index = 4; index <= 40; ++index)
+      store.write({{group_one, {}, {storage::make_entry(1, index, std::string(2 << 20, 'm'))}}});
+    write_snapshot(40);
+    source.on_list = [this] { source.listed = {{raft::Index(3), storage::highest_index}}; };
+  };
+  EXPECT_TRUE(installs());
+  EXPECT_EQ(good.entries.front(), 2u);
+  EXPECT_EQ(good.settled, (std::vector<std::uint64_t>{2, 2}));
 }
 
 TEST_F(SnapshotSenderTest, AFollowerThatHasStagedMoreWaitsForANewerSnapshot) {
