@@ -41,6 +41,8 @@ struct Config {
   // Sent to one follower and not acknowledged.
   std::uint64_t max_inflight_bytes = 8ULL << 20;
   std::uint32_t max_inflight_messages = 256;
+  // See ReplayPace. 30 MiB/s, until Driver::set_replay_pace changes it.
+  std::uint64_t replay_bytes_per_tick = (30ULL << 20) / 100;
   // Handed to the state machine in one turn.
   std::uint64_t max_apply_bytes = 4ULL << 20;
   // Recent entries kept in memory once durable and applied, for followers that keep up.

@@ -74,7 +74,14 @@ bool Driver::may_discard_log(GroupId group) {
   return touch(group)->may_discard_log();
 }
 
+void Driver::set_replay_pace(std::uint64_t bytes_per_tick) {
+  replay_bytes_per_tick_ = bytes_per_tick;
+  for (const auto& [id, group] : groups_)
+    group->raft->set_replay_pace(bytes_per_tick);
+}
+
 void Driver::insert(GroupId id, std::unique_ptr<Raft> raft) {
+  if (replay_bytes_per_tick_) raft->set_replay_pace(*replay_bytes_per_tick_);
   auto group = std::make_unique<Group>();
   group->raft = std::move(raft);
   const bool added = groups_.emplace(id, std::move(group)).second;

@@ -7,6 +7,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -44,6 +45,8 @@ class Driver {
   void protect_logs();
   bool is_any_log_protected() const;
   bool may_discard_log(GroupId group);
+  // Replaces Config::replay_bytes_per_tick in all groups, also in later ones.
+  void set_replay_pace(std::uint64_t bytes_per_tick);
   // Forgets the group; its later messages and write acknowledgements are ignored.
   void remove_group(GroupId group);
   bool contains(GroupId group) const;
@@ -119,6 +122,7 @@ class Driver {
   std::set<GroupId> dirty_;  // ordered: a run can be replayed
   std::map<std::uint32_t, Outgoing> outgoing_;
   std::deque<PendingWrite> pending_writes_;
+  std::optional<std::uint64_t> replay_bytes_per_tick_;
   std::uint64_t last_write_ = 0;
   std::uint32_t ticks_ = 0;           // wraps
   std::uint64_t unsynced_bytes_ = 0;  // of pending_writes_

@@ -90,6 +90,8 @@ std::uint32_t Raft::beat_early(std::uint32_t clock) {
 
 void Raft::tick_leader(std::uint32_t clock) {
   ++heartbeat_.elapsed;
+  for (auto& [member, peer] : peers_)
+    peer.replay.tick(config_.replay_bytes_per_tick, log_.commit());
   if (rests() ? clock % config_.rest_ticks == 0 : heartbeat_.elapsed >= config_.heartbeat_ticks)
     beat();
   if (transfer_ && ++transfer_->elapsed >= config_.election_max_ticks) transfer_.reset();

@@ -42,8 +42,8 @@ class Log {
   // From `first` on, up to max_bytes but at least one; may stop short of `last` (call again).
   // Empty: compacted away. REQUIRES: first <= last <= last().
   std::vector<Entry> entries(Index first, Index last, std::uint64_t max_bytes) const;
-  // See LogStore::prefetch.
-  bool prefetch(Index first) const { return first > anchor_ || store_.prefetch(group_, first); }
+  bool is_old(Index index) const { return index <= anchor_; }  // it has left the window
+  bool prefetch(Index first) const { return store_.prefetch(group_, first); }  // as in LogStore
 
   // REQUIRES: consecutive from last() + 1.
   void append(std::vector<Entry> entries);

@@ -6,6 +6,7 @@
 #include <deque>
 #include <optional>
 
+#include "raft/replay_pace.h"
 #include "raft/types.h"
 
 namespace warren::raft {
@@ -54,6 +55,7 @@ class Progress {
   bool has_stalled_disk = false;  // as its last answer to a heartbeat said
   // The newest heartbeat round that it has answered.
   std::uint64_t round = 0;
+  ReplayPace replay;
 
   // It lost its tail and abstains: acknowledgements up to here are void, and it counts for no
   // majority until it has caught up with a commit beyond (StoredGroup::abstain).

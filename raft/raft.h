@@ -51,6 +51,7 @@ class Raft {
   // `clock`: counts the ticks that all groups of a driver share.
   void tick(const DiskWaits& waits = {}, std::uint32_t clock = 0);
   // No tick does anything before so many have come, 1 at least.
+  void set_replay_pace(std::uint64_t bytes) { config_.replay_bytes_per_tick = bytes; }
   std::uint32_t ticks_until_due(std::uint32_t clock) const;
   // A resting leader sends its heartbeats now, if at least half of its rest is over. Returns by how
   // many ticks that is early, or 0 if it sends nothing.
@@ -188,7 +189,7 @@ class Raft {
   void leave_slow_link();
   void hand_over_removed();
 
-  const Config config_;
+  Config config_;
   const GroupId group_;
   const MemberId self_;
   Random random_;

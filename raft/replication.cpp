@@ -20,6 +20,8 @@ void Raft::append_own(EntryKind kind, std::shared_ptr<const std::string> data) {
   std::vector<Entry> entries(1);
   entries.front() = {hard_.term, log_.last().next(), kind, std::move(data)};
   note_configurations(entries);
+  for (auto& [member, peer] : peers_)
+    peer.replay.on_growth(entry_cost(entries.front()));
   log_.append(std::move(entries));
   if (kind == EntryKind::configuration) update_peers();
 }
@@ -224,14 +226,16 @@ Index Raft::commit_to_announce(const Progress& peer, std::uint64_t append_bytes)
   return may_lag ? peer.commit_sent : log_.commit();
 }
 
-// False: what it needs is still being read, or is compacted away, so a snapshot is asked for.
+// False: what it needs is being read or is paced, or it is compacted and a snapshot is asked for.
 bool Raft::send_append(MemberId to, Progress& peer, bool with_entries) {
   const Index previous = peer.next().previous();
   const std::optional<Term> previous_term = log_.term(previous);
+  const bool is_old = log_.is_old(peer.next());
   Message append = make(MessageKind::append_request, to);
   if (previous_term && with_entries && peer.next() <= log_.last()) {
-    if (!log_.prefetch(peer.next())) return false;
     const bool probing = peer.state() == Progress::State::probe;
+    if (is_old && (!log_.prefetch(peer.next()) || (!probing && !peer.replay.allows())))
+      return false;
     append.entries = log_.entries(peer.next(), log_.last(),
                                   probing ? config_.max_probe_bytes : config_.max_append_bytes);
   }
@@ -248,6 +252,7 @@ bool Raft::send_append(MemberId to, Progress& peer, bool with_entries) {
   std::uint64_t bytes = 0;
   for (const Entry& entry : append.entries)
     bytes += entry_cost(entry);
+  if (is_old && bytes > 0) peer.replay.on_sent(bytes);
   append.commit = commit_to_announce(peer, bytes);
   const Index last = previous.next(append.entries.size());
   peer.sent(last, bytes);

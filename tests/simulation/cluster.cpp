@@ -75,6 +75,7 @@ void Cluster::configure() {
   snapshots.log_bytes = world.draw(4, 48) << 10;
   snapshots.log_bytes_min = world.draw(1, 16) << 10;
   snapshots.interval = Milliseconds(world.draw(200, 2'000));
+  config.lanes.groups.raft.replay_bytes_per_tick = 512;
   snapshots.retain_bytes = world.draw(2, 24) << 10;
   snapshots.retain_bytes_per_message = world.chance(500) ? world.draw(0, 32) : world.draw(0, 4096);
   snapshots.entries_at_once = world.draw(1, 12);

@@ -104,6 +104,10 @@ void CatchUpWatch::look() {
   const std::uint64_t rate = receive_rate(catalog->parameters(), catalog->roster(), self);
   if (std::exchange(state_.rate, rate) != rate) {
     with_.installs.set_rate(rate);
+    constexpr std::uint64_t ticks_per_second = 100;
+    with_.lanes.for_each([rate](Lane& lane, EventSink&) {
+      lane.groups().driver().set_replay_pace(rate / ticks_per_second);
+    });
     time_left_ = {};
   }
   if (std::exchange(is_asking_, true)) return;
