@@ -429,7 +429,7 @@ ReadEntry GroupLog::read_entry(raft::GroupId id, raft::Index index) {
 }
 
 void GroupLog::read_entries_async(raft::GroupId id, std::vector<raft::Index> indexes, Digest digest,
-                                  EntryData data) {
+                                  EntryData data, ReadUrgency urgency) {
   const Group& group = at(id);
   std::vector<ReadEntry> found;
   std::vector<LogKey> missing;
@@ -446,7 +446,16 @@ void GroupLog::read_entries_async(raft::GroupId id, std::vector<raft::Index> ind
       found[positions[i]] = std::move(read[i]);
     post(digest(std::move(found)));
   };
-  pool_.submit_reads(std::move(missing), data, std::move(done));
+  if (urgency == ReadUrgency::awaited)
+    return pool_.submit_reads(std::move(missing), data, std::move(done));
+  pool_.submit_background(
+      [missing = std::move(missing), data, done = std::move(done)](Database& database) mutable {
+        std::vector<ReadEntry> read;
+        read.reserve(missing.size());
+        for (const LogKey& key : missing)
+          read.push_back(read_record(database, key, data));
+        done(std::move(read));
+      });
 }
 
 void GroupLog::rewrite_entry(raft::GroupId id, const raft::Entry& entry,

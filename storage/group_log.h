@@ -28,6 +28,9 @@ class RecordFilter;
 // Runs a function on the owner's reactor, later. Called from any thread.
 using Post = std::function<void(std::function<void()>)>;
 
+// Reads that no client waits for run one after another, in a background job of the ReadPool.
+enum class ReadUrgency : bool { awaited, background };
+
 class GroupLog final : public raft::LogStore {
  public:
   // `written` is called on the reactor, with rising numbers. `cache_bytes`: of all groups here.
@@ -82,7 +85,8 @@ class GroupLog final : public raft::LogStore {
   // what it returns runs on the reactor.
   using Digest = std::function<std::function<void()>(std::vector<ReadEntry>)>;
   void read_entries_async(raft::GroupId group, std::vector<raft::Index> indexes, Digest digest,
-                          EntryData data = EntryData::copied);
+                          EntryData data = EntryData::copied,
+                          ReadUrgency urgency = ReadUrgency::awaited);
   // Replaces the record of a stored entry that is damaged. `done` comes on the reactor when that is
   // durable. REQUIRES: no deletion of it was asked for, and no install is under way.
   void rewrite_entry(raft::GroupId group, const raft::Entry& entry, std::function<void()> done);

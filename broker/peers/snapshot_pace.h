@@ -27,7 +27,8 @@ class SnapshotPace {
   // client is waiting for an entry.
   Time next(std::size_t bytes, bool awaited, Time now) {
     if (awaited) awaited_ = now;
-    if (!awaited_ || now - *awaited_ > pause_of_clients) return due_ = now;
+    const std::chrono::milliseconds sampling_time(sampled_bytes * 1000 / rate_);
+    if (!awaited_ || now - *awaited_ > std::max(pause_of_clients, sampling_time)) return due_ = now;
     // Time spent reading and sending counts towards the interval, but older delays are not made up.
     due_ = std::max(due_, now - most_late) + std::chrono::microseconds(bytes * 1'000'000 / rate_);
     return due_;
@@ -38,6 +39,8 @@ class SnapshotPace {
   // Clients count as active for this long after a wait. Those that send only occasionally are
   // rarely waiting, but a burst would still delay them.
   static constexpr std::chrono::milliseconds pause_of_clients{500};
+  // Senders look for waiting clients once for each piece, so a low rate needs a longer pause.
+  static constexpr std::uint64_t sampled_bytes = 15u << 20;
   std::uint64_t rate_ = initial_rate;
   Time due_{};
   std::optional<Time> awaited_;

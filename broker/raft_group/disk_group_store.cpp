@@ -57,8 +57,9 @@ void DiskGroupStore::run_in_background(raft::GroupId, BackgroundJob job) {
 }
 
 std::optional<StagedEntries> DiskGroupStore::staged(raft::GroupId group) const {
-  return log_.staged(group).transform(
-      [](const storage::Staged& one) { return StagedEntries{one.through, one.cluster_id}; });
+  return log_.staged(group).transform([](const storage::Staged& one) {
+    return StagedEntries{one.through, one.cluster_id, one.bytes};
+  });
 }
 
 void DiskGroupStore::release_reads(raft::GroupId group, const storage::ReadEntry& read) {

@@ -35,6 +35,7 @@ using BackgroundJob = std::function<std::function<void()>()>;
 struct StagedEntries {
   raft::Index through;
   std::optional<std::uint64_t> cluster_id;  // the sender's; 0.5.0 names none
+  std::uint64_t bytes = 0;
 };
 
 class GroupStore {

@@ -21,17 +21,31 @@ constexpr Milliseconds catch_up_period{2000}, missing_bytes_timeout{1500};
 // An empty node learns its rate from the catalog, and its transfers begin at the same time.
 constexpr Milliseconds catch_up_period_at_start{50};
 
+proto::ReplicaBehind describe_behind(Lane& lane, GroupId id) {
+  proto::ReplicaBehind row;
+  row.set_group(id.value);
+  queue_group::QueueReplica* replica = lane.queues().find(id);
+  if (replica == nullptr) return row;
+  row.set_applied(replica->state().applied().value);
+  row.set_stored_bytes(replica_bytes(replica->state().machine()));
+  row.set_live_entries(replica->state().machine().live_entries().size());
+  if (const auto staged = lane.groups().store().staged(raft_group::raft_id(id)))
+    row.set_staged_bytes(staged->bytes);
+  return row;
+}
+
 // The queue groups of this lane whose replica on `node` is behind, or does not exist yet.
-std::vector<GroupId> groups_behind(Lane& lane, const Lanes& lanes, const catalog::Snapshot& catalog,
-                                   NodeId node) {
-  std::vector<GroupId> behind;
+std::vector<proto::ReplicaBehind> groups_behind(Lane& lane, const Lanes& lanes,
+                                                const catalog::Snapshot& catalog, NodeId node) {
+  std::vector<proto::ReplicaBehind> behind;
   catalog.for_each_group([&](const catalog::GroupInfo& info) {
     if (info.id == catalog_group_id || &lanes.of(info.id) != &lane ||
         info.desired_on(node) == nullptr ||
         catalog::has_failure_mark(catalog.parameters(), info.id))
       return;
     const raft_group::Group* group = lane.groups().find(info.id);
-    if (group == nullptr || !group->is_current(lane.reactor().now())) behind.push_back(info.id);
+    if (group == nullptr || !group->is_current(lane.reactor().now()))
+      behind.push_back(describe_behind(lane, info.id));
   });
   return behind;
 }
@@ -53,14 +67,20 @@ std::vector<proto::ReplicaSize> missing_in_led_groups(Lane& lane, const catalog:
                                                       const proto::MissingBytesRequest& request) {
   std::vector<proto::ReplicaSize> rows;
   for (const raft_group::GroupListing& listing : lane.groups().listing()) {
-    if (std::ranges::count(request.groups(), listing.group.value) == 0) continue;
+    const auto behind =
+        std::ranges::find(request.replicas(), listing.group.value, &proto::ReplicaBehind::group);
+    if (behind == request.replicas().end()) continue;
     const catalog::GroupInfo* info = catalog.group(listing.group);
     const auto* assignment = info ? info->desired_on(NodeId(request.node())) : nullptr;
     queue_group::QueueReplica* replica = lane.queues().find(listing.group);
     if (assignment == nullptr || replica == nullptr || !replica->leads()) continue;
     const raft_group::Group& group = *lane.groups().find(listing.group);
-    const auto position = position_of_member(listing, group, member_of(*assignment));
+    auto position = position_of_member(listing, group, member_of(*assignment));
     if (!position) continue;
+    position->applied = raft::Index(behind->applied());
+    position->stored_bytes = behind->stored_bytes();
+    position->live_entries = behind->live_entries();
+    position->staged_bytes = behind->staged_bytes();
     const queue::Machine& machine = replica->state().machine();
     proto::ReplicaSize& row = rows.emplace_back();
     row.set_group(listing.group.value);
@@ -114,16 +134,16 @@ void CatchUpWatch::look() {
   // A starting node may have an old catalog, and a leader of 0.5.0 gives no estimate.
   if (!with_.node_status.serving || !catalog->allows(catalog::level_6))
     return end_round(std::nullopt, std::nullopt);
-  gather<GroupId>(
+  gather<proto::ReplicaBehind>(
       with_.lanes,
       [this, catalog, self](Lane& lane) {
         return groups_behind(lane, with_.lanes, *catalog, self);
       },
-      runtime::posting<std::vector<GroupId>>(reactor(),
-                                             [this](const auto& behind) { ask_leaders(behind); }));
+      runtime::posting<std::vector<proto::ReplicaBehind>>(
+          reactor(), [this](const auto& behind) { ask_leaders(behind); }));
 }
 
-void CatchUpWatch::ask_leaders(const std::vector<GroupId>& behind) {
+void CatchUpWatch::ask_leaders(const std::vector<proto::ReplicaBehind>& behind) {
   if (!timer_.is_active()) return;
   if (behind.empty()) {
     time_left_ = {};
@@ -131,8 +151,7 @@ void CatchUpWatch::ask_leaders(const std::vector<GroupId>& behind) {
   }
   proto::MissingBytesRequest request;
   request.set_node(with_.node_status.self.load().value);
-  for (const GroupId group : behind)
-    request.add_groups(group.value);
+  request.mutable_replicas()->Add(behind.begin(), behind.end());
   peers::ask_all<peers::MissingBytes>(
       with_.wire, request, missing_bytes_timeout,
       runtime::posting<std::vector<proto::MissingBytesReply>>(

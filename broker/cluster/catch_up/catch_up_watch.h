@@ -37,7 +37,7 @@ class CatchUpWatch {
  private:
   auto& reactor() const { return with_.lanes.of(catalog_group_id).reactor(); }
   void look();
-  void ask_leaders(const std::vector<GroupId>& behind);
+  void ask_leaders(const std::vector<proto::ReplicaBehind>& behind);
   void on_replies(std::size_t groups, const std::vector<proto::MissingBytesReply>& replies);
   void end_round(std::optional<std::uint64_t> bytes, std::optional<std::uint64_t> seconds);
 

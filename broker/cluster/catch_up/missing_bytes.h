@@ -1,5 +1,5 @@
-// A leader's estimate of the bytes that a member still lacks. It counts entries and assumes that
-// they are equally large, so it reads nothing from the disk. Pure.
+// A leader's estimate of the bytes that a member still lacks. It compares the sizes of their states
+// and counts entries, so it reads nothing from the disk. Pure.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +20,9 @@ struct GroupExtent {
 struct MemberPosition {
   raft::Index held;  // it has applied, staged or logged what it needs up to this entry
   bool takes_snapshot = false;
+  // Its own state, and what it has received beyond that.
+  raft::Index applied{};
+  std::uint64_t stored_bytes = 0, live_entries = 0, staged_bytes = 0;
 };
 
 // From the log a member gets every entry, but with a snapshot only those that are still live.

@@ -44,6 +44,9 @@ std::string explain_missing_quorum(const ReplicaInventory& inventory,
         if (!disks.contains(voter.disk)) absent.insert(NodeId(voter.node));
     }
   }
+  // A node that runs with a new disk is named only if starting the others has not helped.
+  const auto runs = [&](NodeId node) { return std::ranges::count(inventory.nodes, node) != 0; };
+  if (!std::ranges::all_of(absent, runs)) std::erase_if(absent, runs);
   std::string text =
       fmt::format("{} groups have no majority of their replicas (no quorum).", waiting.size());
   if (!abstaining.empty())

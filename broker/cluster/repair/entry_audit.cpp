@@ -86,9 +86,11 @@ void EntryAudit::read_piece() {
   read_through_ = piece.back();
   std::erase_if(piece,
                 [&](raft::Index one) { return !group->replica().names(EntryIndex(one.value)); });
-  log_.read_entries_async(group_, std::move(piece), [this](std::vector<storage::ReadEntry> reads) {
+  const auto digest = [this](std::vector<storage::ReadEntry> reads) {
     return [this, reads = std::move(reads)] { on_read(reads); };
-  });
+  };
+  log_.read_entries_async(group_, std::move(piece), digest, storage::EntryData::copied,
+                          storage::ReadUrgency::background);
 }
 
 void EntryAudit::on_read(const std::vector<storage::ReadEntry>& reads) {

@@ -321,10 +321,10 @@ constexpr Command members[] = {
      Prints::nothing},
     {"set_catch_up_rate",
      Help("Sets how fast each node receives replicas while clients are active", "200MiB",
-          "RATE is a size per second. It applies to all nodes within seconds, also to running "
-          "transfers, and survives restarts. The default is 30 MiB, or what copies the node's data "
-          "in four hours if that is more. 'list_members name catch_up_rate' shows each node's "
-          "rate."),
+          "RATE is a size per second, from 1MiB to 1TiB. It applies to all nodes within seconds, "
+          "also to running transfers, and survives restarts. The default is 30 MiB, or what copies "
+          "the node's data in four hours if that is more. 'list_members name catch_up_rate' shows "
+          "each node's rate."),
      "RATE|default", 1, 1, set_catch_up_rate, Prints::nothing},
     {"enable_feature_flag",
      Help("Enables a feature flag, or all of them", "all",

@@ -54,6 +54,14 @@ TEST_F(SnapshotPaceTest, ClientsThatSendNowAndThenCount) {
   EXPECT_EQ(pace.next(piece, false, now), now) << "they have gone";
 }
 
+TEST_F(SnapshotPaceTest, SuchClientsAlsoCountAtALowRate) {
+  pace.set_rate(SnapshotPace::initial_rate / 30);
+  const auto begin = now;
+  for (int i = 0; i < 100; ++i)
+    now = std::max(now, pace.next(piece, i % 20 == 0, now));
+  EXPECT_GE(now - begin, 29s);
+}
+
 TEST_F(SnapshotPaceTest, ANewRateAppliesToARunningTransfer) {
   for (int i = 0; i < 100; ++i)
     now = pace.next(piece, true, now);

@@ -37,6 +37,23 @@ TEST_F(MissingBytesTest, FallsSteadilyWhileTheStreamKeepsItsSize) {
     EXPECT_EQ(missing(held, true), entries * 1000);
 }
 
+TEST_F(MissingBytesTest, ManySmallEntriesAfterLargeOnesCountByTheirBytes) {
+  const GroupExtent group{live, 1'000'000, raft::Index(last), raft::Index(last), 30};
+  MemberPosition member{.held = raft::Index(last - 1000),
+                        .takes_snapshot = true,
+                        .applied = raft::Index(last - 1000),
+                        .stored_bytes = 990'000,
+                        .live_entries = 24};
+  EXPECT_EQ(missing_bytes(group, member), 10'000u);
+  member.held = raft::Index(last - 900);
+  EXPECT_EQ(missing_bytes(group, member), 9000u);
+  member.staged_bytes = 7000;
+  EXPECT_EQ(missing_bytes(group, member), 3000u);
+  member.live_entries = 48;
+  member.stored_bytes *= 2;
+  EXPECT_EQ(missing_bytes(group, member), 3000u) << "half of what it holds has expired";
+}
+
 TEST_F(MissingBytesTest, FromTheLogEveryEntryCountsWithItsRecentSize) {
   EXPECT_EQ(missing(last - 100, false), 3000u);
   EXPECT_EQ(missing(last - 101, false), 101'000u) << "the log begins too late";

@@ -54,6 +54,12 @@ TEST_F(QuorumReport, NamesAReplicaThatAbstainsAndTheDiskThatItWaitsFor) {
                     HasSubstr("Start warren@host3 with the original disk")));
 }
 
+TEST_F(QuorumReport, DoesNotAskForAReplacedDiskWhileANodeIsStopped) {
+  answers(1);
+  answers(3).member.disk = 99;
+  EXPECT_THAT(explain_missing_quorum(inventory, roster), HasSubstr("Start warren@host2 with"));
+}
+
 TEST_F(QuorumReport, ANodeIsDispensableOnlyIfTheOthersCanElect) {
   answers(1);
   answers(2);
