@@ -16,8 +16,8 @@ void KeptLog::on_snapshot(raft::Index snapshot, std::uint64_t log_bytes) {
   checkpoints_.push_back({snapshot, log_bytes});
 }
 
-void KeptLog::begin_transfer(raft::MemberId member) {
-  transfers_[member] = {checkpoints_.back().snapshot};
+void KeptLog::begin_transfer(raft::MemberId member, bool has_staged) {
+  transfers_[member] = {checkpoints_.back().snapshot, has_staged};
 }
 
 // A follower that gains on the log never falls much further behind than it is now. The size of an
@@ -25,12 +25,12 @@ void KeptLog::begin_transfer(raft::MemberId member) {
 void KeptLog::end_transfer(raft::MemberId member, std::optional<raft::Index> installed) {
   const auto transfer = transfers_.find(member);
   if (transfer == transfers_.end() || transfer->second.allowance != UINT64_MAX) return;
-  transfers_.erase(transfer);
+  const bool has_staged = transfers_.extract(transfer).mapped().has_staged;
   const auto behind = installed ? bytes_after(*installed) : std::nullopt;
   if (!behind) return;
   const std::uint64_t interval =
       checkpoints_.back().log_bytes - checkpoints_.rbegin()[checkpoints_.size() > 1].log_bytes;
-  transfers_[member] = {*installed, 2 * (*behind + interval)};
+  transfers_[member] = {*installed, has_staged, 2 * (*behind + interval)};
 }
 
 bool KeptLog::on_leader_needs(raft::Index from) {
@@ -47,6 +47,13 @@ std::optional<std::uint64_t> KeptLog::bytes_after(raft::Index index) const {
 void KeptLog::need(raft::Index held, std::uint64_t limit) {
   if (const auto bytes = bytes_after(held); bytes && *bytes <= limit)
     needed_ = std::min(needed_.value_or(held), held);
+}
+
+// The sender gives up on a member that hangs, but nothing ends the wait for one that has left.
+bool KeptLog::is_finishing(const raft::MemberProgress& member) const {
+  const auto transfer = transfers_.find(member.member);
+  return transfer != transfers_.end() && transfer->second.has_staged &&
+         (transfer->second.allowance == UINT64_MAX || member.recently_active);
 }
 
 void KeptLog::need_for(const raft::MemberProgress& member, std::uint64_t limit) {
@@ -81,11 +88,10 @@ raft::Index KeptLog::plan(const LogReaders& readers, const Limits& limits) {
 
   needed_.reset();
   if (!readers.leads) transfers_.clear();
-  if (limits.long_log) {
-    for (const raft::MemberProgress& member : readers.followers)
-      need_for(member, *limits.long_log);
-    if (!readers.leads && needed_by_leader_) need(*needed_by_leader_, *limits.long_log);
-  }
+  for (const raft::MemberProgress& member : readers.followers)
+    if (limits.long_log || is_finishing(member)) need_for(member, limits.long_log.value_or(0));
+  if (!readers.leads && needed_by_leader_ && limits.long_log)
+    need(*needed_by_leader_, *limits.long_log);
   dropped_ = std::max(dropped_, std::min(unwanted, needed_.value_or(unwanted)));
   if (!readers.leads) unheard_ = dropped_;
   while (checkpoints_.size() > 2 && checkpoints_[1].snapshot <= dropped_)

@@ -36,7 +36,8 @@ class KeptLog {
 
   // The log after the newest snapshot stays from the start of sending its state until the member
   // has caught up, so that one snapshot is always enough. `installed` is empty after a failure.
-  void begin_transfer(raft::MemberId member);
+  // A transfer that has staged its entries is short, so its log stays even if the node has no room.
+  void begin_transfer(raft::MemberId member, bool has_staged);
   void end_transfer(raft::MemberId member, std::optional<raft::Index> installed);
 
   // Returns the first index of the log that is to stay.
@@ -55,12 +56,14 @@ class KeptLog {
   };
   struct Transfer {
     raft::Index snapshot;
+    bool has_staged = false;
     std::uint64_t allowance = UINT64_MAX;  // bytes; unlimited until it is installed
   };
 
   // Nothing if the log does not reach back to the entry after `index`.
   std::optional<std::uint64_t> bytes_after(raft::Index index) const;
   void need(raft::Index held, std::uint64_t limit);
+  bool is_finishing(const raft::MemberProgress& member) const;
   void need_for(const raft::MemberProgress& member, std::uint64_t limit);
 
   std::deque<Checkpoint> checkpoints_{Checkpoint()};  // the oldest is not above `dropped_`

@@ -356,7 +356,7 @@ Profiles catch_up_profiles() {
             "state arrives without its entries",
             "log replaces staged entries",
             "log kept while a state is sent",
-            "kept log dropped for lack of space",
+            "state is sent despite a lack of space",
             "snapshot from 0.5.0",
             "snapshot for 0.5.0"}},
           {"recovery_during_transfer", recovery, {"staged entries meet a forced recovery"}}};

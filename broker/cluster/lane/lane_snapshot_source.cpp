@@ -56,7 +56,10 @@ class LaneSnapshotSource final : public peers::SnapshotSource {
   }
 
   void provide(raft::Index index) override { group_.snapshots().provide(index); }
-  void keep_log() override { group_.snapshots().kept_log().begin_transfer(follower_.member); }
+  void keep_log() override {
+    const bool is_old = group_.has_heard(follower_.member) && !group_.held_by(follower_.member);
+    group_.snapshots().kept_log().begin_transfer(follower_.member, !is_old);
+  }
 
  private:
   Lane& lane_;

@@ -61,11 +61,10 @@ void CatchUpChecker::on_transferred(NodeId leader, const peers::SnapshotJob& job
   const raft::Status status = *process.status(job.group);
   const GroupDisk& disk = process.store(job.group).visible().at(raft_group::raft_id(job.group));
   if (!status.is_leader || status.term != job.term) return;
-  if (cluster_.machine(leader).short_of_space_until > kept_since) {
-    if (disk.first > snapshot.next()) ++world.tally["kept log dropped for lack of space"];
-    return;
-  }
-  if (!world.faulty) last_transfers_[{job.group, job.to}].installed_at = world.now();
+  if (cluster_.machine(leader).short_of_space_until > kept_since)
+    ++world.tally["state is sent despite a lack of space"];
+  else if (!world.faulty)
+    last_transfers_[{job.group, job.to}].installed_at = world.now();
   if (disk.snapshot->index > snapshot) ++world.tally["log kept while a state is sent"];
   // The follower may have reported the install, and then acknowledged further entries.
   raft::Index held = snapshot;

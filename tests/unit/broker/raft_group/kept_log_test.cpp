@@ -55,9 +55,23 @@ TEST_F(KeptLogTest, IsReleasedAsTheMemberCatchesUp) {
 
 TEST_F(KeptLogTest, IsShortWhileTheNodeHasNoRoom) {
   grow_to(1000);
-  kept.begin_transfer(follower.member);
+  kept.begin_transfer(follower.member, false);
   limits.long_log.reset();
   EXPECT_EQ(grow_to(1500), 1300u);
+}
+
+TEST_F(KeptLogTest, StaysWithoutRoomForAMemberThatHasStagedItsEntries) {
+  limits.long_log.reset();
+  follower.in_snapshot = true;
+  grow_to(1000);
+  kept.begin_transfer(follower.member, true);
+  EXPECT_EQ(grow_to(3000), 1000u);
+  kept.end_transfer(follower.member, Index(1000));
+  follower.in_snapshot = false;
+  follower.recently_active = true;
+  EXPECT_EQ(grow_to(3500), 1000u);
+  follower.recently_active = false;
+  EXPECT_EQ(plan(), 3300u);
 }
 
 TEST_F(KeptLogTest, OutlastsAChangeOfLeader) {
@@ -82,7 +96,7 @@ TEST_F(KeptLogTest, StaysForAFormerLeaderThatWasNeverHeard) {
 TEST_F(KeptLogTest, OneSnapshotIsEnoughHoweverLongItsStateTakes) {
   follower.recently_active = follower.in_snapshot = true;
   EXPECT_EQ(grow_to(2000), 1800u) << "staging needs no log";
-  kept.begin_transfer(follower.member);
+  kept.begin_transfer(follower.member, true);
   EXPECT_EQ(grow_to(7000), 2000u);
   kept.end_transfer(follower.member, Index(2000));
   kept.end_transfer(follower.member, std::nullopt);  // a needless second one
@@ -94,7 +108,7 @@ TEST_F(KeptLogTest, OneSnapshotIsEnoughHoweverLongItsStateTakes) {
 TEST_F(KeptLogTest, IsReleasedAfterAFailedTransfer) {
   follower.recently_active = follower.in_snapshot = true;
   grow_to(2000);
-  kept.begin_transfer(follower.member);
+  kept.begin_transfer(follower.member, true);
   grow_to(4000);
   kept.end_transfer(follower.member, std::nullopt);
   EXPECT_EQ(plan(), 3800u);
