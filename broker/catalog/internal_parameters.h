@@ -12,6 +12,8 @@ constexpr const char* internal_component = "warren-internal";
 // Followed by NODE/PROTOCOL. Owner: each node. Value: the address at which it accepts that
 // protocol's clients. Lifetime: until the plugin is disabled.
 inline constexpr char advertised_prefix[] = "advertised/";
+// Owner: an operator. Value: the archive's URL and options. Lifetime: until the archive is stopped.
+inline constexpr char archive_parameter[] = "archive";
 // Owner: a backup. Value: a catalog index. While it keeps changing, compacted topics are not
 // cleaned. Lifetime: never deleted.
 inline constexpr char cleaner_pause_parameter[] = "backup/cleaner";
@@ -68,6 +70,12 @@ inline constexpr char restore_journal_prefix[] = "restore/journal/";
 // Owner: a full restore. Value: a catalog index that keeps changing. Lifetime: until the restore
 // ends, or stops renewing it.
 inline constexpr char restore_lease_parameter[] = "restore/lease";
+// Owner: a restore from an archive. Value: the restored moment, in milliseconds since the epoch.
+// While it exists, no shovel and no link runs. Lifetime: until an operator resumes them.
+inline constexpr char paused_links_parameter[] = "restored/paused-links";
+// Owner: a restore from an archive. Value: when and for how long the groups' time has stood still.
+// Lifetime: never deleted.
+inline constexpr char standstills_parameter[] = "restored/standstills";
 // Followed by FINGERPRINT. Owner: the HTTP API. Value: the encrypted credentials of a session of
 // the web UI. Lifetime: until the session ends.
 inline constexpr std::string_view web_session_prefix = "session:";

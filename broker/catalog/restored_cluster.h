@@ -1,0 +1,55 @@
+// The internal parameters of a cluster that was restored from an archive. Pure.
+#pragma once
+
+#include <charconv>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "broker/base/ids.h"
+#include "broker/catalog/commands/metadata_commands.h"
+#include "broker/catalog/snapshot.h"
+
+namespace warren::catalog {
+
+// True while no shovel and no federation link may run, because they would act on the systems with
+// which the archived cluster works.
+inline bool are_links_paused(const Snapshot& catalog) {
+  return catalog.parameters().find({"", internal_component, paused_links_parameter}) != nullptr;
+}
+
+// The groups' time stood still at `at` for `ms` of the wall clock.
+struct Standstill {
+  Stamp at;
+  std::uint64_t ms = 0;
+};
+
+// One for each restore, oldest first. The parameter's value is `[at,ms,at,ms,...]`.
+inline std::vector<Standstill> standstills(const Snapshot& catalog) {
+  std::vector<Standstill> all;
+  const ParameterInfo* found =
+      catalog.parameters().find({"", internal_component, standstills_parameter});
+  if (found == nullptr) return all;
+  const char* const end = found->value.data() + found->value.size();
+  for (const char* next = found->value.data(); end - next > 1;) {
+    Standstill& one = all.emplace_back();
+    next = std::from_chars(next + 1, end, one.at.value).ptr;
+    if (next != end) next = std::from_chars(next + 1, end, one.ms).ptr;
+  }
+  return all;
+}
+
+// Adds the standstill between two readings of the wall clock.
+inline PutParameter add_standstill(const Snapshot& catalog, std::uint64_t from_ms,
+                                   std::uint64_t to_ms) {
+  std::string value = "[";
+  Stamp at(from_ms);
+  for (const Standstill& one : standstills(catalog)) {
+    value += std::to_string(one.at.value) + "," + std::to_string(one.ms) + ",";
+    at.value -= one.ms;
+  }
+  value += std::to_string(at.value) + "," + std::to_string(to_ms > from_ms ? to_ms - from_ms : 0);
+  return {"", internal_component, standstills_parameter, value + "]"};
+}
+
+}  // namespace warren::catalog
