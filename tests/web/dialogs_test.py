@@ -1,6 +1,7 @@
 """A dialog acts once, on what it shows, and keeps its facts current."""
 
 import datetime
+import re
 
 import pika
 import pytest
@@ -40,6 +41,23 @@ def test_a_repeated_click_or_key_acts_once(visitor, channel):
     expect(ui.figure("Ready")).to_have_text("5")
     assert take_all(channel, "once") == [b"d", b"e", b"f", b"g", b"h"]
     channel.queue_delete("once")
+
+
+@pytest.mark.parametrize("action", ["Publish message", "Purge"])
+def test_a_dialog_is_readable_while_its_action_runs(visitor, channel, action):
+    ui = visitor.sign_in()
+    fill_queue(channel, "busy", "a")
+    ui.open("/queues/%2F/busy")
+    ui.begin(action)
+    held = []
+    ui.page.route(re.compile("/(publish|contents)"), lambda route: held.append(route))
+    ui.submit()
+    for theme in ("light", "dark"):
+        ui.use_theme(theme)
+        ui.check_accessibility("dialog")
+    expect(ui.dialog.locator("form")).to_have_attribute("aria-busy", "true")
+    held.pop().abort()
+    channel.queue_delete("busy")
 
 
 def test_a_queues_dialogs_follow_it(ui, api, channel):

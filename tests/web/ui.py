@@ -155,6 +155,10 @@ class Ui:
         expect(self.page.locator("html")).to_have_attribute("data-theme", theme)
 
     def check_accessibility(self, selector: str = "html", **options: object) -> None:
+        if selector != "dialog":
+            # An action can show its result before its dialog closes, and axe skips what is behind
+            # an open dialog.
+            expect(self.dialog.locator("[aria-busy=true]")).to_have_count(0)
         if not self.page.evaluate("'axe' in window"):
             self.page.evaluate(axe_source())
         findings = self.page.evaluate("""async ([selector, options]) =>
