@@ -58,7 +58,8 @@ bool is_secret_name(std::string_view name) {
     if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
   const std::string_view last = std::string_view(small).substr(small.find_last_of("._-=") + 1);
   return std::ranges::find(words, last) != words.end() || small.ends_with("password_hash") ||
-         small.ends_with("secret_key") || small.ends_with("api_key");
+         small.ends_with("secret_key") || small.ends_with("api_key") ||
+         small.ends_with("secret_access_key") || small.ends_with("access_key_id");
 }
 
 std::string without_uri_secrets(std::string_view text) {

@@ -93,6 +93,7 @@ Shown effective_settings(const Settings& settings) {
   show_web_settings(settings.web, shown);
   show_cluster(settings, shown);
   show_users(settings, shown);
+  show_s3_settings(settings.s3, shown);
   shown["warren.diagnose.ignored_queues"] = settings.diagnose_ignored_queues;
   shown.insert(settings.log.shown.begin(), settings.log.shown.end());
   for (const auto& [name, term] : settings.static_shovels)

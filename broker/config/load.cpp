@@ -177,6 +177,8 @@ void check_together(const Settings& s, Report& report) {
        "to connect to");
   need(s.mechanisms.empty() || !s.offered_mechanisms().empty(),
        "auth_mechanisms lacks PLAIN, AMQPLAIN and EXTERNAL, so nobody could log in: add one");
+  const std::string s3_problem = s3_settings_problem(s.s3);
+  need(s3_problem.empty(), s3_problem);
   check_auth_settings(s.auth, report);
   check_oauth_clients(s, report);
 }
@@ -212,6 +214,7 @@ Reading read_settings(const Sources& sources) {
   settings.entry_cache_given = is_given("warren.entry_cache_bytes");
   restrict_bitnami_login(settings, entries, report);
   if (report.problems.empty()) check_together(settings, report);
+  fill_in_from_aws_variables(settings.s3, {sources.environment.begin(), sources.environment.end()});
   if (settings.image.in_image && !sources.is_for_tool)
     for (std::string& problem : check_kafka_service(
              settings, {sources.environment.begin(), sources.environment.end()}, Volumes()))

@@ -15,6 +15,7 @@
 #include "broker/config/image/image_facts.h"
 #include "broker/config/log_settings.h"
 #include "broker/config/plugins/plugin_settings.h"
+#include "broker/config/s3_settings.h"
 #include "broker/config/sources/unknown_key.h"
 #include "broker/config/tls_settings.h"
 #include "broker/config/vhost_defaults.h"
@@ -176,6 +177,9 @@ struct Settings : PluginSettings {
   Milliseconds stuck_consumer_after{600'000}, old_backlog_after{900'000};  // 0: never
   std::uint64_t consumer_lag_records = 10'000;                             // likewise
   std::string diagnose_ignored_queues;  // a regular expression; empty: none
+
+  // The archive.
+  S3Settings s3;
 
   // Log.
   std::string log_level = "info";

@@ -179,6 +179,7 @@ bool is_rabbitmqs(const Setting& setting) {
                                       "publish.",
                                       "connection.",
                                       "test.",
+                                      "s3.",
                                       "data_dir",
                                       "delivery_limit_counts_nacks",
                                       "pid_file",

@@ -139,6 +139,7 @@ SETTINGS_SECTIONS = {
     "kafka.enabled": "Kafka",
     "vm_memory_high_watermark.absolute": "Memory and disk",
     "raft.heartbeat_interval_ms": "Timeouts",
+    "s3.endpoint": "S3, for the archive",
     "log.console": "Logging",
 }
 

@@ -63,6 +63,7 @@ Rows make_table() {
   add(resource_rows());
   add(timing_rows());
   add(diagnose_rows());
+  add(s3_rows());
   add(log_rows());
   add(log_output_rows());
   return all;

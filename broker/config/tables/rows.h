@@ -50,6 +50,7 @@ Rows plugin_listener_rows(const Plugin& plugin);
 Rows resource_rows();
 Rows timing_rows();
 Rows diagnose_rows();
+Rows s3_rows();
 Rows log_rows();
 Rows log_output_rows();
 
