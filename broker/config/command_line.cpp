@@ -8,6 +8,7 @@
 #include "broker/config/host_name.h"
 #include "broker/config/load.h"
 #include "broker/config/table.h"
+#include "broker/config/values.h"
 
 namespace warren::config {
 
@@ -53,6 +54,10 @@ struct Reader {
       file_named = true;
     } else if (flag == "data-dir") {
       sources.flags.emplace_back("data_dir", value);
+    } else if (flag == "restore-archive" || flag == "until") {
+      // A script's unset variable must not start an empty node, or restore another moment.
+      if (value.empty()) problems += fmt::format("--{} needs a value\n", flag);
+      (flag == "until" ? line.restore_until : line.restore_archive) = value;
     } else if (flag == "set") {
       const std::size_t equals = value.find('=');
       if (equals == value.npos) {
@@ -101,12 +106,18 @@ std::expected<CommandLine, Problems> parse_command_line(std::span<const char* co
     const std::string name(variable.substr(0, equals));
     const std::string value(variable.substr(equals + 1));
     if (name == "WARREN_CONFIG") reader.set("config", value);
+    if (name == "WARREN_RESTORE_ARCHIVE") reader.line.restore_archive = trim(value);
+    if (name == "WARREN_RESTORE_UNTIL") reader.line.restore_until = trim(value);
     reader.sources.environment.emplace_back(name, value);
   }
   for (std::size_t i = 1; i < arguments.size();)
     i += reader.take(arguments.subspan(i));
   CommandLine& line = reader.line;
   if (line.help || line.help_config || line.help_rabbitmq || line.version) return line;
+  if (!line.restore_until.empty() && line.restore_archive.empty())
+    reader.problems +=
+        "--until (or WARREN_RESTORE_UNTIL) needs --restore-archive (or WARREN_RESTORE_ARCHIVE): "
+        "name the archive, or remove the time\n";
   reader.read_files();
   reader.sources.has_ipv6 = has_ipv6();
   if (!reader.problems.empty()) {
@@ -128,6 +139,11 @@ std::string usage() {
          "                   and from conf.d/*.conf in the same directory\n"
          "  --data-dir DIR   Store the node's data in DIR\n"
          "  --set KEY=VALUE  Override one setting; the variable WARREN_KEY also does this\n"
+         "  --restore-archive URL\n"
+         "                   Fill an empty node from the archive at s3://BUCKET/PREFIX or\n"
+         "                   file:/FOLDER; the variable WARREN_RESTORE_ARCHIVE also does this\n"
+         "  --until TIME     Restore the last moment at or before TIME, such as\n"
+         "                   2027-01-05T09:30:00Z; the variable is WARREN_RESTORE_UNTIL\n"
          "  --help-config    List all settings with their defaults and descriptions\n"
          "  --help-rabbitmq  Show how RabbitMQ's keys, variables and plugins are treated\n"
          "  --check          Validate and print the settings without starting the node\n"

@@ -47,12 +47,15 @@ struct CommandLine {
   bool help_rabbitmq = false;
   bool version = false;
   bool check = false;
+  std::string restore_archive;  // a URL; empty: no restore
+  std::string restore_until;    // a time as it was given; empty: the newest moment
   Settings settings;
   Report report;  // without problems
 };
 
 // The broker's own command line: --config FILE, --data-dir DIR, --set key=value, and --key value or
-// --key=value for every setting; --check, --help…, --version. Reads the files.
+// --key=value for every setting; --restore-archive URL, --until TIME, --check, --help…, --version.
+// Reads the files.
 std::expected<CommandLine, Problems> parse_command_line(std::span<const char* const> arguments,
                                                         const char* const* environment);
 

@@ -39,7 +39,8 @@ std::string whole_value(std::string_view text) {
   return std::string(quoted ? text.substr(1, text.size() - 2) : text);
 }
 
-// Variables that are meant for warrenctl, tests or containers, not for the server.
+// Variables that are no settings: they stand for options, or are meant for warrenctl, tests or
+// containers.
 bool is_for_others(std::string_view name) {
   constexpr std::string_view others[] = {
       "WARREN_CACERTFILE", "WARREN_CERTFILE",      "WARREN_KEYFILE", "WARREN_NODE", "WARREN_USER",
@@ -48,7 +49,8 @@ bool is_for_others(std::string_view name) {
   return std::ranges::find(others, name) != std::end(others) || name.starts_with("WARREN_TEST_") ||
          name.starts_with("WARREN_BUILD_") || name.starts_with("WARREN_SKIP_") ||
          name.starts_with("WARREN_SERVICE_") || name == in_image_variable ||
-         name == by_script_variable;
+         name == by_script_variable || name == "WARREN_RESTORE_ARCHIVE" ||
+         name == "WARREN_RESTORE_UNTIL";
 }
 
 Entries own_variables_and_flags(const Sources& sources, Report& report) {

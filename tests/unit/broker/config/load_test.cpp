@@ -269,9 +269,24 @@ TEST(CommandLine, RefusesWhatItDoesNotKnow) {
   };
   EXPECT_THAT(parse({"start"}), HasSubstr("unexpected argument 'start'"));
   EXPECT_THAT(parse({"--heartbeat"}), HasSubstr("--heartbeat needs a value"));
+  EXPECT_THAT(parse({"--until", "2027-01-05T09:30:00Z"}), HasSubstr("needs --restore-archive"));
+  EXPECT_THAT(parse({"--restore-archive="}), HasSubstr("--restore-archive needs a value"));
+  EXPECT_THAT(parse({"--restore-archive=file:/a", "--until="}), HasSubstr("--until needs a value"));
   EXPECT_THAT(parse({"--set", "x"}), HasSubstr("needs key=value"));
   EXPECT_THAT(parse({"--nonsense", "1"}), HasSubstr("unknown setting 'nonsense'"));
   EXPECT_THAT(parse({"--config", "/no/such/file"}), HasSubstr("cannot be read"));
+}
+
+TEST(CommandLine, TheOptionsOfARestoreOverrideItsVariables) {
+  const char* arguments[] = {"warren-server", "--data-dir=/d", "--until", "later"};
+  const char* environment[] = {"WARREN_RESTORE_ARCHIVE=file:/a", "WARREN_RESTORE_UNTIL=earlier",
+                               nullptr};
+  const auto line = parse_command_line(arguments, environment);
+  ASSERT_TRUE(line) << line.error();
+  EXPECT_EQ(line->restore_archive, "file:/a");
+  EXPECT_EQ(line->restore_until, "later");
+  EXPECT_THAT(line->report.notices, testing::IsEmpty());
+  EXPECT_EQ(parse_command_line(std::span(arguments, 2), environment)->restore_until, "earlier");
 }
 
 TEST(CommandLine, HelpNeedsNoValidSettings) {
