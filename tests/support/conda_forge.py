@@ -30,3 +30,11 @@ def fetch(package: str, folder: str, installed_path: str) -> pathlib.Path:
 
 def helm() -> pathlib.Path:
     return fetch("kubernetes-helm=4.2", "helm-4.2", "bin/helm") / "bin/helm"
+
+
+def seaweedfs() -> pathlib.Path:
+    return fetch("seaweedfs=4.18", "seaweedfs-4.18", "bin/weed") / "bin/weed"
+
+
+def garage() -> pathlib.Path:
+    return fetch("garage=2.2", "garage-2.2", "bin/garage") / "bin/garage"
