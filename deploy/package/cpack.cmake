@@ -52,7 +52,7 @@ set(CPACK_DEBIAN_TOOLS_DESCRIPTION "tools of the Warren message broker
  warren-perf, a load generator for AMQP brokers.")
 
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME warren-server)
-set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "${common}, libgnutls30, \
+set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "${common}, libgnutls30, libcurl4 (>= 7.88), \
 libssl3, zlib1g, libbz2-1.0, liblz4-1, libzstd1, passwd, debconf (>= 0.5) | debconf-2.0")
 set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS "warren-tools, logrotate, ca-certificates")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA "")

@@ -4,9 +4,9 @@
     libraries.py INTO --of PROGRAM... [--all | --compiler] [--doc FOLDER]
 
 A library that every Debian and Ubuntu has, and mends there, is left to the system: glibc, the
-compiler's, OpenSSL, compression, PCRE, and OpenLDAP's GnuTLS with its dependencies. --all takes
-those as well, but for glibc. The compiler's libraries are also copied if the distribution's are too
-old for the programs, and --compiler copies only those. FOLDER gets
+compiler's, OpenSSL, libcurl, compression, PCRE, OpenLDAP's GnuTLS, and what only these need. --all
+takes those as well, but for glibc. The compiler's libraries are also copied if the distribution's
+are too old for the programs, and --compiler copies only those. FOLDER gets
 libraries.txt (file, version, package, licence, checksum) and libraries-copyright.gz.
 
 A library is Debian's, or of an environment of conda packages (environment.txt beside this program).
@@ -24,8 +24,7 @@ from typing import NamedTuple
 
 GLIBC = re.compile(r"(linux-vdso|ld-linux.*|lib(c|m|dl|rt|pthread|resolv))\.so.*")
 OF_THE_SYSTEM = re.compile(
-    r"lib(stdc\+\+|gcc_s|ssl|crypto|z|zstd|lz4|bz2|pcre2-8|"
-    r"gnutls|nettle|hogweed|gmp|p11-kit|ffi|tasn1|idn2|unistring)\.so.*")
+    r"lib(stdc\+\+|gcc_s|ssl|crypto|curl|z|zstd|lz4|bz2|pcre2-8|gnutls)\.so.*")
 COMPILER_PACKAGES = {"libstdc++.so.6": "libstdc++6", "libgcc_s.so.1": "libgcc-s1"}
 
 
@@ -48,6 +47,19 @@ def needed_by(programs: list[Path]) -> dict[str, Path]:
             if arrow:
                 path = Path(place.split(" (")[0])
                 found[name] = path.parent.resolve() / path.name
+    return found
+
+
+def not_of_the_system(programs: list[Path], libraries: dict[str, Path]) -> set[str]:
+    """The libraries that the programs load without going through one of the system's."""
+    found: set[str] = set()
+    users = programs
+    while users:
+        headers = subprocess.check_output(["objdump", "--private-headers", *users], text=True)
+        names = {name for name in re.findall(r"^ +NEEDED +(\S+)$", headers, re.MULTILINE)
+                 if name in libraries and not OF_THE_SYSTEM.fullmatch(name)} - found
+        found |= names
+        users = [libraries[name] for name in names]
     return found
 
 
@@ -168,9 +180,9 @@ def main() -> None:
     needed = {name: path for name, path in needed_by(options.of).items()
               if not GLIBC.fullmatch(name)}
     newer = choose_compiler_libraries(options.of, needed)
+    own = set() if options.compiler else not_of_the_system(options.of, needed)
     libraries = {name: path for name, path in needed.items()
-                 if options.all or name in newer
-                 or not (options.compiler or OF_THE_SYSTEM.fullmatch(name))}
+                 if options.all or name in newer or name in own}
     options.into.mkdir(parents=True, exist_ok=True)
     for name, path in libraries.items():
         copy(path, options.into / name)

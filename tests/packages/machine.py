@@ -14,12 +14,14 @@ import shutil
 import signal
 import subprocess
 import time
+import zlib
 from collections.abc import Iterator
 from pathlib import Path
 
 ROOTS = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "warren" / "roots"
 # What a Debian server has; pika for the programs that are run against the broker.
-INCLUDED = ("systemd-sysv", "dbus", "libssl3", "libgnutls30", "logrotate", "python3-pika")
+INCLUDED = ("systemd-sysv", "dbus", "libssl3", "libgnutls30", "libcurl4", "logrotate",
+            "python3-pika")
 
 
 def missing() -> str:
@@ -31,7 +33,7 @@ def missing() -> str:
 
 
 def clean_root(suite: str) -> Path:
-    root = ROOTS / suite
+    root = ROOTS / f"{suite}-{zlib.crc32(' '.join(INCLUDED).encode()):08x}"
     if root.exists():
         return root
     ROOTS.mkdir(parents=True, exist_ok=True)

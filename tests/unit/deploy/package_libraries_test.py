@@ -1,7 +1,8 @@
-"""deploy/package/libraries.py on a machine whose compiler has a newer libstdc++ than the system."""
+"""Which libraries deploy/package/libraries.py copies, and which it leaves to the system."""
 
 import hashlib
 import pathlib
+import re
 import subprocess
 
 import pytest
@@ -40,3 +41,17 @@ def test_the_archive_then_gets_the_file_of_the_systems_package(tmp_path):
     lists = pathlib.Path("/var/lib/dpkg/info").glob("libstdc++6:*.md5sums")
     checksum = hashlib.md5(copy.read_bytes(), usedforsecurity=False).hexdigest()
     assert any(checksum in path.read_text() for path in lists)
+
+
+def test_libcurl_and_what_only_it_needs_are_left_to_the_system(tmp_path):
+    (tmp_path / "program.c").write_text("int main(void) { return 0; }")
+    subprocess.run(["clang-22", "program.c", "-Wl,--no-as-needed", "-lcurl", "-lldap",
+                    "-o", "program"], cwd=tmp_path, check=True)
+
+    def names(folder, *options):
+        subprocess.run([ROOT / "deploy/package/libraries.py", folder, *options, "--of", "program"],
+                       cwd=tmp_path, check=True)
+        return {re.split(r"[-.]", path.name)[0] for path in (tmp_path / folder).iterdir()}
+
+    assert names("package") == {"libldap", "liblber", "libsasl2"}
+    assert names("archive", "--all") >= {"libcurl", "libnghttp2", "libldap", "libgnutls"}
