@@ -4,7 +4,9 @@
 #include <pthread.h>
 #include <sys/socket.h>
 
+#include <array>
 #include <cstddef>
+#include <cstring>
 #include <future>
 #include <list>
 #include <mutex>
@@ -82,6 +84,17 @@ Result<HostAddresses> look_up_host(const std::string& host, std::uint16_t port, 
   if (!addresses.valid() || addresses.wait_until(deadline) != std::future_status::ready)
     return outage("cannot resolve its name in time: check the name servers in /etc/resolv.conf");
   return addresses.get();
+}
+
+std::vector<std::string> numeric_hosts_of(const HostAddresses& addresses) {
+  std::vector<std::string> hosts;
+  for (const addrinfo* address = addresses.get(); address != nullptr; address = address->ai_next) {
+    std::array<char, NI_MAXHOST> text{};
+    if (::getnameinfo(address->ai_addr, address->ai_addrlen, text.data(), text.size(), nullptr, 0,
+                      NI_NUMERICHOST) == 0)
+      hosts.emplace_back(text.data(), std::strcspn(text.data(), "%"));
+  }
+  return hosts;
 }
 
 }  // namespace warren::auth_backends

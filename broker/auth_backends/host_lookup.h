@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "broker/auth_backends/worker_pool.h"
 
@@ -17,5 +18,8 @@ using HostAddresses = std::shared_ptr<const addrinfo>;  // the first of a list
 
 // Error: 541.
 Result<HostAddresses> look_up_host(const std::string& host, std::uint16_t port, Deadline deadline);
+
+// As text, without the zones of IPv6 addresses.
+std::vector<std::string> numeric_hosts_of(const HostAddresses& addresses);
 
 }  // namespace warren::auth_backends

@@ -1,6 +1,5 @@
 #include "broker/auth_backends/web_endpoint.h"
 
-#include <algorithm>
 #include <boost/url/encode.hpp>
 #include <boost/url/parse.hpp>
 #include <boost/url/rfc/unreserved_chars.hpp>
@@ -17,6 +16,8 @@ namespace {
 
 namespace urls = boost::urls;
 
+constexpr std::size_t max_document_bytes = 256u << 20;
+
 std::string encode_form(const FormFields& fields) {
   std::string form;
   for (const auto& [name, value] : fields)
@@ -31,13 +32,11 @@ bool is_redirect(unsigned status) {
 }
 
 // Empty if the response has no valid Location.
-std::string redirect_target(const std::string& base, const net::HttpResponse& response) {
-  const auto location = std::ranges::find_if(response.headers, [](const auto& header) {
-    return config::lower(header.first) == "location";
-  });
-  if (location == response.headers.end()) return {};
+std::string redirect_target(const std::string& base, const http_client::Response& response) {
+  const std::optional<std::string_view> location = response.header("location");
+  if (!location) return {};
   const auto from = urls::parse_uri(base);
-  const auto reference = urls::parse_uri_reference(location->second);
+  const auto reference = urls::parse_uri_reference(*location);
   urls::url target;
   if (!from || !reference || !urls::resolve(*from, *reference, target)) return {};
   target.remove_userinfo();
@@ -67,26 +66,28 @@ Result<WebEndpoint> WebEndpoint::parse(std::string_view text, const config::Back
                                  config::lower(std::string(url->encoded_host())));
   if (endpoint.port_ != (is_https ? 443 : 80))
     endpoint.origin_ += fmt::format(":{}", endpoint.port_);
+  endpoint.is_https_ = is_https;
   endpoint.tls_ = tls;
   endpoint.name_ = fmt::format("{}://{}{}", is_https ? "https" : "http", authority, path);
-  net::HttpRequest& request = endpoint.request_;
-  request.target = url->has_query() ? path + "?" + std::string(url->encoded_query()) : path;
-  request.headers = {{"Host", authority}, {"User-Agent", "Warren"}};
+  http_client::Request& request = endpoint.request_;
+  request.url = endpoint.origin_ + path;
+  if (url->has_query()) request.url += "?" + std::string(url->encoded_query());
+  request.headers = {{"Host", authority}, {"Connection", "close"}};
+  request.max_response_bytes = max_document_bytes;
   if (url->has_userinfo())
     request.headers.emplace_back("Authorization",
                                  auth::format_basic({url->user(), url->password()}));
-  if (is_https) request.tls = client_options_of(tls);
   return endpoint;
 }
 
 bool WebEndpoint::is_protected() const {
-  return request_.tls || host_ == "localhost" || host_ == "127.0.0.1" || host_ == "::1";
+  return is_https_ || host_ == "localhost" || host_ == "127.0.0.1" || host_ == "::1";
 }
 
 WebEndpoint WebEndpoint::with_query(const FormFields& fields) const {
   WebEndpoint endpoint = *this;
-  std::string& target = endpoint.request_.target;
-  if (!fields.empty()) target += (target.contains('?') ? "&" : "?") + encode_form(fields);
+  std::string& url = endpoint.request_.url;
+  if (!fields.empty()) url += (url.contains('?') ? "&" : "?") + encode_form(fields);
   return endpoint;
 }
 
@@ -100,7 +101,7 @@ Result<std::string> WebEndpoint::post(const FormFields& fields, Deadline deadlin
   WebEndpoint endpoint = *this;
   endpoint.request_.method = "POST";
   endpoint.request_.headers.emplace_back("Content-Type", "application/x-www-form-urlencoded");
-  endpoint.request_.body = encode_form(fields);
+  endpoint.form_ = encode_form(fields);
   Result<WebDocument> document = endpoint.fetch(Redirects::within_origin, deadline);
   if (!document) return std::unexpected(document.error());
   return std::move(document->body);
@@ -115,7 +116,7 @@ Result<WebDocument> WebEndpoint::fetch(Redirects redirects, Deadline deadline) c
   Result<WebEndpoint> current = *this;
   for (int followed = 0; followed <= max_redirects; ++followed) {
     document.origins.push_back(current->origin_);
-    Result<net::HttpResponse> response = current->send(deadline);
+    Result<http_client::Response> response = current->send(deadline);
     if (!response) return std::unexpected(response.error());
     if (!is_redirect(response->status)) {
       document.body = std::move(response->body);
@@ -127,13 +128,20 @@ Result<WebDocument> WebEndpoint::fetch(Redirects redirects, Deadline deadline) c
   return refusal("{} redirects more than {} times", name_, max_redirects);
 }
 
-Result<net::HttpResponse> WebEndpoint::send(Deadline deadline) const {
+// Each request has a connection of its own, so changed certificates apply at once, and no login
+// waits on a connection that a firewall has dropped. Unlike libcurl, look_up_host() bounds the
+// threads that a hanging name server can hold.
+Result<http_client::Response> WebEndpoint::send(Deadline deadline) const {
   if (Deadline::clock::now() >= deadline) return outage("{} has not answered in time", name_);
   const Result<HostAddresses> addresses = look_up_host(host_, port_, deadline);
   if (!addresses) return outage("{}: {}", name_, addresses.error().text);
-  net::HttpResult response =
-      net::send_to_addresses(**addresses, host_, request_, time_until(deadline));
-  if (!response) return outage("{}: {}", name_, response.error().message);
+  http_client::Request request = request_;
+  request.body = form_;
+  request.addresses = numeric_hosts_of(*addresses);
+  request.timeout = request.connect_timeout = time_until(deadline);
+  http_client::Outcome response =
+      http_client::Client({.tls = client_options_of(tls_)}).send(request);
+  if (!response) return outage("{}: {}", name_, response.error().text);
   const unsigned status = response->status;
   if (status >= 500 || status == 408 || status == 429)
     return outage("{} failed with status {}", name_, status);
@@ -142,25 +150,26 @@ Result<net::HttpResponse> WebEndpoint::send(Deadline deadline) const {
   return *std::move(response);
 }
 
-Result<WebEndpoint> WebEndpoint::redirected(const net::HttpResponse& response,
+Result<WebEndpoint> WebEndpoint::redirected(const http_client::Response& response,
                                             Redirects redirects) const {
   config::BackendTls anonymous = tls_;
   anonymous.certfile = anonymous.keyfile = anonymous.password = anonymous.server_name = "";
-  Result<WebEndpoint> next = parse(redirect_target(origin_ + request_.target, response), anonymous);
+  Result<WebEndpoint> next = parse(redirect_target(request_.url, response), anonymous);
   if (!next)
     return refusal("{} answered with status {}, but without an HTTP URL in Location", name_,
                    response.status);
   if (next->origin_ == origin_) {
-    std::string target = std::move(next->request_.target);
+    std::string url = std::move(next->request_.url);
     next->tls_ = tls_;
     next->request_ = request_;
-    next->request_.target = std::move(target);
-    if (response.status != 303) return next;
-    next->request_.method = "GET";  // RFC 9110 §15.4.4
-    next->request_.body.clear();
+    next->request_.url = std::move(url);
+    if (response.status == 303)
+      next->request_.method = "GET";  // RFC 9110 §15.4.4
+    else
+      next->form_ = form_;
     return next;
   }
-  if ((request_.tls && !next->request_.tls) || (is_protected() && !next->is_protected()))
+  if ((is_https_ && !next->is_https_) || (is_protected() && !next->is_protected()))
     return refusal("{} redirects to {}, which is not followed, because it does not use HTTPS",
                    name_, next->origin_);
   if (redirects == Redirects::within_origin)

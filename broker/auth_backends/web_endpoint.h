@@ -10,7 +10,7 @@
 
 #include "broker/auth_backends/worker_pool.h"
 #include "broker/config/auth/auth_settings.h"
-#include "broker/net/http_client.h"
+#include "broker/http_client/http_client.h"
 
 namespace warren::auth_backends {
 
@@ -50,13 +50,15 @@ class WebEndpoint {
   WebEndpoint() = default;
   WebEndpoint with_query(const FormFields& fields) const;
   Result<WebDocument> fetch(Redirects redirects, Deadline deadline) const;
-  Result<net::HttpResponse> send(Deadline deadline) const;
-  Result<WebEndpoint> redirected(const net::HttpResponse& response, Redirects redirects) const;
+  Result<http_client::Response> send(Deadline deadline) const;
+  Result<WebEndpoint> redirected(const http_client::Response& response, Redirects redirects) const;
 
   std::string host_, origin_, name_;
   std::uint16_t port_ = 0;
+  bool is_https_ = false;
   config::BackendTls tls_;
-  net::HttpRequest request_;
+  http_client::Request request_;
+  std::string form_;  // the body of a POST
 };
 
 }  // namespace warren::auth_backends

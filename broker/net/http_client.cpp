@@ -1,7 +1,5 @@
 #include "broker/net/http_client.h"
 
-#include <netdb.h>
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
@@ -23,7 +21,7 @@ using boost::system::error_code;
 using Addresses = tls::BlockingClient::Addresses;
 
 constexpr std::uint64_t max_response_bytes = 256u << 20;  // a listing of a million queues
-// Identity providers send long cookies and policies. Beast cannot store a longer header.
+// A proxy may add long cookies and policies. Beast cannot store a longer header.
 constexpr std::uint32_t max_response_head_bytes = 64u << 10;
 
 std::expected<Addresses, HttpError> resolve_host(const std::string& host, std::uint16_t port) {
@@ -81,14 +79,6 @@ HttpResult send_over_tcp(const std::string& host, std::uint16_t port, const Http
   const auto addresses = resolve_host(host, port);
   if (!addresses) return std::unexpected(addresses.error());
   return send_request(*addresses, host, request, timeout);
-}
-
-HttpResult send_to_addresses(const addrinfo& addresses, const std::string& host,
-                             const HttpRequest& request, std::chrono::milliseconds timeout) {
-  Addresses endpoints;
-  for (const addrinfo* address = &addresses; address != nullptr; address = address->ai_next)
-    endpoints.emplace_back(address->ai_addr, address->ai_addrlen, address->ai_protocol);
-  return send_request(endpoints, host, request, timeout);
 }
 
 HttpResult send_over_unix_socket(const std::string& path, const HttpRequest& request,

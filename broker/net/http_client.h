@@ -11,8 +11,6 @@
 
 #include "broker/tls/client_options.h"
 
-struct addrinfo;
-
 namespace warren::net {
 
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
@@ -43,9 +41,6 @@ using HttpResult = std::expected<HttpResponse, HttpError>;
 // The timeout covers connecting, sending and receiving, but not resolving the host name.
 HttpResult send_over_tcp(const std::string& host, std::uint16_t port, const HttpRequest& request,
                          std::chrono::milliseconds timeout);
-// For a caller that has resolved `host` itself. `addresses` is the first of a list.
-HttpResult send_to_addresses(const addrinfo& addresses, const std::string& host,
-                             const HttpRequest& request, std::chrono::milliseconds timeout);
 HttpResult send_over_unix_socket(const std::string& path, const HttpRequest& request,
                                  std::chrono::milliseconds timeout);
 

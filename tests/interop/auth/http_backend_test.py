@@ -288,6 +288,15 @@ def test_a_tls_version_that_is_not_listed_is_refused(tmp_path: Path) -> None:
         assert "version" in refusal(node, "anna", PASSWORD)
 
 
+def test_a_named_host_is_reached_without_the_environments_proxy() -> None:
+    by_name = {key: url.replace("127.0.0.1", "localhost") for key, url in urls().items()}
+    proxy = f"http://127.0.0.1:{PORT}"  # the service would then see whole URLs as paths
+    with service() as requests, running({**by_name, "auth_backends.1": "http"}, http_proxy=proxy,
+                                        all_proxy=proxy, no_proxy="", NO_PROXY="") as node:
+        assert login(node, "anna", PASSWORD) == 200
+        assert [line for line, _ in requests] == ["GET /user", "GET /vhost"]
+
+
 def test_the_user_of_a_certificate_has_no_password_field(tmp_path: Path) -> None:
     authority = Authority(tmp_path)
     with service() as requests, running({
