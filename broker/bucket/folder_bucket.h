@@ -1,0 +1,37 @@
+// FolderBucket: objects as files below a root, which several machines may share. A file is written
+// in the root's folder ".warren-tmp", and then renamed. get() and list() change nothing. Any
+// thread.
+#pragma once
+
+#include <atomic>
+#include <filesystem>
+#include <utility>
+
+#include "broker/bucket/pooled_bucket.h"
+
+namespace warren::bucket {
+
+class FolderBucket : public BlockingBucket {
+ public:
+  // `root` is absolute, without a slash at its end. The first put creates it, but not its parent.
+  explicit FolderBucket(std::filesystem::path root) : root_(std::move(root)) {}
+
+  Result<void> put(const std::string& name, std::string_view bytes, const Call& call) override;
+  Result<std::string> get(const std::string& name, const Call& call) override;
+  Result<Page> list(const std::string& prefix, const std::string& after, const Call& call) override;
+  Result<void> remove(const std::vector<std::string>& names, const Call& call) override;
+
+ private:
+  Result<void> check_parent() const;
+  Result<void> make_folders(const std::filesystem::path& relative) const;
+  Result<void> move_into_place(const std::filesystem::path& temporary,
+                               const std::string& name) const;
+  void remove_stale_files();
+  Result<void> walk(const std::string& folder, const std::string& prefix, const std::string& after,
+                    const Call& call, Page& page) const;
+
+  const std::filesystem::path root_;
+  std::atomic<Deadline> next_sweep_{};
+};
+
+}  // namespace warren::bucket

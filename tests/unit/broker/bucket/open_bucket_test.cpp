@@ -1,0 +1,60 @@
+#include "broker/bucket/open_bucket.h"
+
+#include "broker/config/settings.h"
+#include "tests/unit/broker/bucket/bucket_calls.h"
+
+namespace warren::bucket {
+namespace {
+
+Result<std::shared_ptr<Bucket>> open_with(const std::string& url, config::S3Settings s3 = {}) {
+  config::Settings settings;
+  settings.s3 = std::move(s3);
+  return bucket_opener(settings)(url);
+}
+
+TEST(OpenBucket, AFolderHasSeveralSpellings) {
+  const ScratchFolder scratch;
+  const std::string parent = scratch.path;
+  ASSERT_TRUE(put(*open_with("file:" + parent + "/my archive").value(), "a"));
+  EXPECT_TRUE(std::filesystem::exists(scratch.path / "my archive/a"));
+  EXPECT_EQ(get(*open_with("file://" + parent + "/my%20archive/").value(), "a"), "x");
+}
+
+TEST(OpenBucket, RefusesAUrlWithoutRepeatingIt) {
+  const std::pair<std::string, const char*> cases[] = {
+      {"s3://id:hush@bucket/a", "credentials"},
+      {"s3://id:a/hush@bucket", "credentials"},
+      {"s3://bucket/a?key=hush", "'?'"},
+      {"s3://bucket/a#hush", "'#'"},
+      {"s3://bucket/../hush", "'..'"},
+      {"s3://bucket//hush", "'//'"},
+      {"s3://bucket/hush\n", "control character"},
+      {"s3://hush:9000/bucket", "s3.endpoint"},
+      {"s3:///hush", "bucket's name"},
+      {"s3://../hush", "bucket's name"},
+      {"s3://b/hush" + std::string(700, 'a'), "shorten"},
+      {"https://id:hush@s3.test/bucket", "s3://BUCKET/PREFIX"},
+      {"/hush", "file:/FOLDER"},
+      {"", "file:/FOLDER"},
+      {"file:hush", "absolute"},
+      {"file:/", "absolute"},
+      {"file:///", "absolute"},
+      {"file://id:hush@host/a", "no host"},
+      {"file:/a/../hush", "'..'"},
+      {"file:/a/%2e%2e/hush", "'..'"},
+      {"file:/hush%00", "control character"},
+      {"file:/hush%", "%25"}};
+  for (const auto& [url, advice] : cases)
+    EXPECT_THAT(error_of(open_with(url)).text, AllOf(HasSubstr(advice), Not(HasSubstr("hush"))))
+        << url;
+}
+
+TEST(OpenBucket, OnlyS3NeedsValidSettings) {
+  EXPECT_THAT(error_of(open_with("s3://bucket")).text, HasSubstr("no credentials"));
+  EXPECT_THAT(error_of(open_with("s3://bucket", {.access_key_id = "id"})).text,
+              HasSubstr("set both"));
+  EXPECT_TRUE(open_with("file:/archive", {.access_key_id = "id"}));
+}
+
+}  // namespace
+}  // namespace warren::bucket
