@@ -68,23 +68,23 @@ def test_the_warning_of_a_successful_request_is_shown(visitor):
 @pytest.mark.parametrize(("tag", "pages", "actions"), [
     ("management", set(), set()),
     ("policymaker", {"Shovels", "Federation"}, {"Add policy", "Add upstream"}),
-    ("monitoring", {"Cluster", "Shovels", "Federation"}, set()),
-    ("administrator", {"Cluster", "Shovels", "Federation", "Users", "Definitions"},
+    ("monitoring", {"Cluster", "Shovels", "Federation", "Archive"}, set()),
+    ("administrator", {"Cluster", "Shovels", "Federation", "Users", "Definitions", "Archive"},
      {"Add policy", "Add operator policy", "Add shovel", "Add virtual host", "Set user limit",
-      "Add upstream", "Drain"})])
+      "Add upstream", "Drain", "Start archive"})])
 def test_a_tag_is_offered_only_what_it_allows(visitor, api, tag, pages, actions):
     add_user(api, tag, tag)
     visitor.sign_in(tag, "secret")
     links = visitor.page.get_by_role("navigation", name="Main").get_by_role("link")
     assert set(links.all_inner_texts()) & {"Cluster", "Shovels", "Federation", "Users",
-                                           "Definitions"} == pages
+                                           "Definitions", "Archive"} == pages
     offered = set()
     for view in links.evaluate_all("links => links.map(link => link.hash)"):
         visitor.open(view)
         expect(visitor.main.get_by_role("alert")).to_have_text([])
         offered |= set(visitor.main.locator(".button").all_inner_texts())
     assert actions == offered & {"Add policy", "Add operator policy", "Add shovel", "Add upstream",
-                                 "Add virtual host", "Set user limit", "Drain"}
+                                 "Add virtual host", "Set user limit", "Drain", "Start archive"}
     visitor.open("/users")
     expect(visitor.main).to_contain_text("grafana" if "Users" in pages else "No access")
 

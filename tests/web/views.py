@@ -54,6 +54,7 @@ VIEWS = {
     "feature-flags": ("/feature-flags", "quorum_queue"),
     "deprecated-features": ("/deprecated-features", "transient_nonexcl_queues"),
     "definitions": ("/definitions", "shop"),
+    "archive": ("/archive", "The archive is off"),
     "not-found": ("/queues/shop/missing", "Not found"),
 }
 

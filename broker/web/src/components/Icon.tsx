@@ -23,6 +23,7 @@ const shapes = {
   usage: "M4 17V3M10 17V8M16 17v-4",
   flag: "M4 18V3h12l-3 4 3 4H4",
   file: "M4 2h8l4 4v12H4zM7 10h6M7 14h6",
+  archive: "M2 4h16v4H2zM4 8v9h12V8M8 11h4",
   search: "M9 3a6 6 0 1 0 0 12A6 6 0 0 0 9 3M14 14l4 4",
   theme: "M17 12A7 7 0 1 1 8 3a7 7 0 0 0 9 9",
   menu: "M3 5h14M3 10h14M3 15h14",

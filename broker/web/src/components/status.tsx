@@ -20,11 +20,19 @@ export function Badges({ labels }: { labels: (string | false | undefined)[] }) {
 }
 
 function toneOf(state: string): Tone {
-  if (["running", "idle", "up", "single_active", "enabled", "permitted"].includes(state))
-    return "good";
-  return ["down", "minority", "blocked", "terminated", "error"].includes(state)
-    ? "critical"
-    : "warning";
+  const good = [
+    "running",
+    "idle",
+    "up",
+    "single_active",
+    "enabled",
+    "permitted",
+    "current",
+    "passed",
+  ];
+  const critical = ["down", "minority", "blocked", "terminated", "error", "halted", "failed"];
+  if (good.includes(state)) return "good";
+  return critical.includes(state) ? "critical" : "warning";
 }
 
 export function State({ state }: { state: string }) {

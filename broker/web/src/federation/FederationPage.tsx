@@ -1,3 +1,4 @@
+import { WithPausedLinks } from "../archive/pausedLinks";
 import { Page } from "../components/Page";
 import { DialogButton } from "../forms/dialogs";
 import { VhostFilter } from "../lists/VhostFilter";
@@ -23,8 +24,10 @@ export function FederationPage() {
         </>
       }
     >
-      {isPolicymaker() && <Upstreams />}
-      {isMonitor() && <Links />}
+      <WithPausedLinks>
+        {isPolicymaker() && <Upstreams />}
+        {isMonitor() && <Links />}
+      </WithPausedLinks>{" "}
     </Page>
   );
 }

@@ -1,5 +1,6 @@
 import { api } from "../api/client";
 import type { InVhost } from "../api/types";
+import { UnlessAllPaused } from "../archive/pausedLinks";
 import { changeQuery, encoded, queryValue } from "../browser/location";
 import { Button } from "../components/Button";
 import { ExchangeLink, NodeLink, PolicyLink, QueueLink } from "../components/links";
@@ -106,7 +107,12 @@ function restart({ vhost, id, node }: FederationLink) {
 
 function rowActions(link: FederationLink) {
   if (!mayMakePolicy(link.vhost)) return null;
-  if (link.paused) return <PauseButton vhost={link.vhost} name={link.upstream} paused />;
+  if (link.paused)
+    return (
+      <UnlessAllPaused>
+        <PauseButton vhost={link.vhost} name={link.upstream} paused />
+      </UnlessAllPaused>
+    );
   return <Button onClick={() => restart(link)}>Restart</Button>;
 }
 

@@ -49,6 +49,7 @@ function pagesOf({ kind, node, vhost = "", queue, shovel, ...kafka }: Problem) {
       (shovelHref({ vhost, name: shovel }) || withQuery("#/shovels", { vhost, filter: shovel })),
     queue: vhost && queue && encoded`#/queues/${vhost}/${queue}`,
     links: kind.startsWith("federation_") && withQuery("#/federation", { vhost }),
+    archive: (kind.startsWith("archive_") || kind === "links_paused") && "#/archive",
     node: node && isMonitor() && encoded`#/nodes/${node}`,
   };
   return Object.entries(pages).flatMap(([noun, href]) => (href ? [{ noun, href }] : []));

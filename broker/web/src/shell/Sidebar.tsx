@@ -44,6 +44,7 @@ const groups: Record<string, Item[]> = {
     ["Limits", "/limits", "limit"],
     ["Feature flags", "/feature-flags", "flag"],
     ["Definitions", "/definitions", "file"],
+    ["Archive", "/archive", "archive"],
   ],
 };
 

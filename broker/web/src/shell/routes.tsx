@@ -7,6 +7,7 @@ import { LimitPage, LimitsPage, maySeeUserLimits } from "../admin/limits";
 import { UsagePage } from "../admin/usage";
 import { UserPage, UsersPage } from "../admin/users";
 import { VhostPage, VhostsPage } from "../admin/vhosts";
+import { ArchivePage } from "../archive/ArchivePage";
 import { ChannelPage, ChannelsPage } from "../clients/channels";
 import { ConnectionPage, ConnectionsPage } from "../clients/connections";
 import { ConsumerPage, ConsumersPage } from "../clients/consumers";
@@ -93,6 +94,7 @@ const routes: Route[] = [
   ["/feature-flags/*", (name) => <FeatureFlagPage name={name} />],
   ["/deprecated-features", () => <DeprecatedFeaturesPage />],
   ["/definitions", () => <DefinitionsPage />, isAdministrator],
+  ["/archive", () => <ArchivePage />, isMonitor],
   // RabbitMQ has separate pages for these.
   ["/cluster-name", () => <ClusterPage />, isMonitor],
   ["/dynamic-shovels", () => <ShovelsPage />, isMonitorOrPolicymaker],

@@ -1,6 +1,7 @@
 import { api } from "../api/client";
 import { useLive } from "../api/hooks";
 import type { FieldTable, InVhost } from "../api/types";
+import { UnlessAllPaused, WithPausedLinks } from "../archive/pausedLinks";
 import { encoded } from "../browser/location";
 import { Button } from "../components/Button";
 import { Link, NodeLink, VhostLink } from "../components/links";
@@ -68,9 +69,11 @@ const statusColumns: Column<ShovelStatus>[] = [
       <>
         <State state={state} />
         {state === "paused" && isAdministrator() && (
-          <small>
-            <ResumeButton vhost={vhost} name={name} />
-          </small>
+          <UnlessAllPaused>
+            <small>
+              <ResumeButton vhost={vhost} name={name} />
+            </small>
+          </UnlessAllPaused>
         )}
         {reason && (
           <small>
@@ -149,7 +152,9 @@ export function ShovelsPage() {
         </>
       }
     >
-      <ShovelList />
+      <WithPausedLinks>
+        <ShovelList />
+      </WithPausedLinks>
     </Page>
   );
 }
@@ -237,7 +242,7 @@ export function ShovelPage(id: InVhost) {
       )}
     >
       {({ value }) => (
-        <>
+        <WithPausedLinks>
           {value.paused === true && !isAdministrator() && (
             <Notice tone="warning">
               This shovel is paused. Only an administrator can resume it.
@@ -249,7 +254,7 @@ export function ShovelPage(id: InVhost) {
               <Fields table={shownDefinition(value)} />
             </Card>
           </div>
-        </>
+        </WithPausedLinks>
       )}
     </ObjectPage>
   );
