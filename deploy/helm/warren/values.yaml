@@ -77,7 +77,7 @@ kafka:
 
 # Lines of warren.conf, such as `heartbeat: 30`. Quote "on" and "off". They are stored in a
 # ConfigMap, so pass passwords through extraEnv instead. The schema refuses data_dir, node.name,
-# cluster.secret, cluster.tls and default_pass, which the chart sets.
+# cluster.secret, cluster.tls and default_pass, which the chart sets, and s3.secret_access_key.
 settings: {}
 extraEnv: []
 extraVolumes: []
@@ -181,3 +181,33 @@ backup:
   restoreArgs: []
   resources:
     requests: {cpu: 100m, memory: 128Mi}
+
+# The continuous archive. After each installation and upgrade, a Job runs `warrenctl start_archive`
+# until it succeeds. It logs in as the backups do: see secretName, caSecretName and serverName there.
+archive:
+  # s3://BUCKET/PREFIX, or file:/FOLDER on a volume that extraVolumes gives to all pods. Emptying
+  # it does not stop the archive: run `warrenctl stop_archive`.
+  url: ""
+  # How far back a restore can go.
+  keep: 7d
+  # The time between two moments that can be restored.
+  interval: 1s
+
+# Fills a new installation from an archive. The first pod restores it, and the others join. It
+# refuses to start if its volume has other data. Empty these values when all pods are ready.
+restore:
+  # As under archive, which must then be empty or name another place.
+  url: ""
+  # A time in UTC and in quotes, such as "2027-01-05T09:30:00Z". Empty: the newest moment.
+  until: ""
+
+# How the nodes reach the buckets of archive and restore.
+s3:
+  # Such as https://s3.example.com. Empty: Amazon S3.
+  endpoint: ""
+  region: ""
+  # A Secret whose key "credentials" has the format of ~/.aws/credentials. The nodes use a changed
+  # Secret without a restart.
+  secretName: ""
+  # A Secret whose ca.crt verifies the endpoint. Empty: the image's authorities.
+  caSecretName: ""

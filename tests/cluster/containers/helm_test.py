@@ -261,7 +261,8 @@ def test_the_immutable_fields_are_those_of_the_first_chart(render: Render, versi
 def test_the_values_of_the_first_chart_can_be_reused(render: Render) -> None:
     """With --reuse-values, later values have no defaults."""
     later = dict.fromkeys(["scaleDown", "zoneLookup", "assignedUid", "podSecurityContext",
-                           "commonLabels", "serviceAccount", "prometheusRule"])
+                           "commonLabels", "serviceAccount", "prometheusRule", "archive",
+                           "restore", "s3"])
     options = ("warren", "--kube-version", "1.34.0")
     assert render(later | {"service": {"management": None}}, *options) == render({}, *options)
 

@@ -19,6 +19,7 @@ PACKAGES = {
     "docker-compose": "docker-compose-v2 | docker-compose",
     "docker-registry": "docker-registry",
     "debootstrap": "debootstrap",
+    "nc": "netcat-openbsd",
     "openssl": "openssl",
 }
 DEBIAN_KEYS = pathlib.Path("/usr/share/keyrings/debian-archive-keyring.gpg")

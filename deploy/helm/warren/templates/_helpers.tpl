@@ -188,3 +188,27 @@ does not depend on the number of pods, so scaling restarts none.
 {{- toYaml $external }}
 {{- end }}
 {{- end }}
+
+{{- define "warren.archiveUrl" -}}
+{{ dig "url" "" (.Values.archive | default dict) }}
+{{- end }}
+
+{{- define "warren.restoreUrl" -}}
+{{ dig "url" "" (.Values.restore | default dict) }}
+{{- end }}
+
+{{- define "warren.checkRestore" -}}
+{{- $source := include "warren.restoreUrl" . }}
+{{- if $source }}
+{{- if eq (clean $source) (include "warren.archiveUrl" . | clean) }}
+{{- fail (printf "a restored cluster cannot write into the archive that it comes from: set archive.url to another place than %s, or empty it" $source) }}
+{{- end }}
+{{- range $key, $_ := .Values.settings }}
+{{- if hasPrefix "cluster_formation." $key }}
+{{- fail (printf "with %s, the pods could bootstrap an empty cluster during the restore: remove it from settings" $key) }}
+{{- end }}
+{{- end }}
+{{- else if dig "until" "" (.Values.restore | default dict) }}
+{{- fail "restore.until needs restore.url" }}
+{{- end }}
+{{- end }}

@@ -8,16 +8,26 @@
 {{- end }}
 {{- /* Three pods bootstrap the cluster, and the others join. So scaling restarts no pod. */}}
 {{- $isSingle := eq (int .Values.replicas) 1 }}
-{{- if $isSingle }}
+{{- /* During a restore, no pod bootstraps a cluster. */}}
+{{- $restores := include "warren.restoreUrl" . }}
+{{- if or $isSingle $restores }}
 {{- /* After `kubectl scale`, a first pod with an empty volume must find the others. */}}
 {{- $_ := set $settings "cluster.join" (print $name "-nodes") }}
 {{- end }}
-{{- range until (ternary 1 3 $isSingle) }}
+{{- range until (empty $restores | ternary (ternary 1 3 $isSingle) 0) }}
 {{- $_ := set $settings (printf "cluster_formation.classic_config.nodes.%d" (add1 .))
       (printf "warren@%s-%d.%s-nodes" $name . $name) }}
 {{- end }}
 {{- if .Values.definitions.secretName }}
 {{- $_ := set $settings "load_definitions" "/etc/warren-definitions/definitions.json" }}
+{{- end }}
+{{- $s3 := .Values.s3 | default dict }}
+{{- range $key, $value := dict "endpoint" $s3.endpoint "region" $s3.region
+      "credentials_file" (and $s3.secretName "/etc/warren-s3/credentials")
+      "cacertfile" (and $s3.caSecretName "/etc/warren-tls/s3/ca.crt") }}
+{{- with $value }}
+{{- $_ := set $settings (print "s3." $key) . }}
+{{- end }}
 {{- end }}
 {{- $ports := include "warren.clientPorts" . | fromYaml }}
 {{- range .Values.protocols }}

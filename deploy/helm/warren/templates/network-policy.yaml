@@ -22,6 +22,10 @@ spec:
         - podSelector:
             matchLabels: {app.kubernetes.io/name: {{ include "warren.name" . }}-scale-down}
         {{- end }}
+        {{- if include "warren.archiveUrl" . }}
+        - podSelector:
+            matchLabels: {app.kubernetes.io/name: {{ include "warren.name" . }}-archive}
+        {{- end }}
       ports:
         {{- range include "warren.clientPorts" . | fromYaml }}
         - port: {{ . }}

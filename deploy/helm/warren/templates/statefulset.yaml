@@ -8,7 +8,10 @@
 {{- if and .Values.tls.nodes.secretName (eq .Values.tls.nodes.mode "only") }}
 {{- include "warren.checkTlsScaleUp" . }}
 {{- end }}
+{{- include "warren.checkRestore" . }}
 {{- $name := include "warren.name" . }}
+{{- $restoreUrl := include "warren.restoreUrl" . }}
+{{- $s3 := .Values.s3 | default dict }}
 {{- $labels := include "warren.labels" . }}
 {{- $tls := .Values.tls }}
 {{- $kafkaExternal := include "warren.kafkaExternal" . | fromYaml }}
@@ -86,6 +89,9 @@ spec:
       containers:
         - name: warren
           {{- include "warren.container" . | nindent 10 }}
+          {{- if $restoreUrl }}
+          command: [sh, -c, {{ .Files.Get "scripts/restore.sh" | toJson }}, restore]
+          {{- end }}
           args: ["--config", "/etc/warren/warren.conf"]
           env:
             - name: POD_NAME
@@ -131,6 +137,14 @@ spec:
             - {name: WARREN_MANAGEMENT_TCP_PORT, value: "15672"}
             {{- end }}
             {{- end }}
+            {{- if $restoreUrl }}
+            - {name: FIRST_POD, value: {{ $name }}-0}
+            - {name: RESTORE_URL, value: {{ quote $restoreUrl }}}
+            - {name: RESTORE_UNTIL, value: {{ .Values.restore.until | default "" | quote }}}
+            {{- $others := printf "%s-1.%s-nodes:25672 %s-2.%s-nodes:25672" $name $name $name $name }}
+            - {name: OTHER_NODES, value: {{ eq (int .Values.replicas) 1 | ternary "" $others | quote }}}
+            - {name: DATA_DIR, value: /var/lib/warren}
+            {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
@@ -147,7 +161,8 @@ spec:
             exec: {command: [warrenctl, --quiet, --timeout, "4", ping]}
             periodSeconds: 1
             timeoutSeconds: 5
-            failureThreshold: 600
+            {{- /* A restore takes as long as its data needs. */}}
+            failureThreshold: {{ empty $restoreUrl | ternary 600 2147483647 }}
             terminationGracePeriodSeconds: 60
           livenessProbe:
             exec: {command: [warrenctl, --quiet, --timeout, "9", ping]}
@@ -185,6 +200,12 @@ spec:
             {{- if .Values.definitions.secretName }}
             - {name: definitions, mountPath: /etc/warren-definitions, readOnly: true}
             {{- end }}
+            {{- if $s3.secretName }}
+            - {name: s3, mountPath: /etc/warren-s3, readOnly: true}
+            {{- end }}
+            {{- if $s3.caSecretName }}
+            - {name: s3-ca, mountPath: /etc/warren-tls/s3, readOnly: true}
+            {{- end }}
             {{- range .Values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
@@ -215,6 +236,19 @@ spec:
         - name: {{ $volume }}
           secret: {secretName: {{ quote . }}, defaultMode: 0440}
         {{- end }}
+        {{- end }}
+        {{- with $s3.secretName }}
+        - name: s3
+          secret:
+            secretName: {{ quote . }}
+            defaultMode: 0440
+            items: [{key: credentials, path: credentials}]
+        {{- end }}
+        {{- with $s3.caSecretName }}
+        - name: s3-ca
+          secret:
+            secretName: {{ quote . }}
+            items: [{key: ca.crt, path: ca.crt}]
         {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
