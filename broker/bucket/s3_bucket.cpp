@@ -197,7 +197,8 @@ Result<Page> S3Bucket::list(const std::string& prefix, const std::string& after,
     if (!token.empty()) url += fmt::format("continuation-token={}&", query_value(token));
     url += fmt::format("encoding-type=url&list-type=2&max-keys={}&prefix={}", max_names_per_request,
                        query_value(prefix_ + prefix));
-    if (token.empty() && !after.empty()) url += "&start-after=" + query_value(prefix_ + after);
+    // Garage returns nothing if the start precedes the prefix.
+    if (token.empty() && after > prefix) url += "&start-after=" + query_value(prefix_ + after);
     const auto response = send({"GET", url}, call);
     if (!response) return std::unexpected(response.error());
     pugi::xml_document document;

@@ -244,7 +244,8 @@ TEST_F(S3BucketTest, AListingSkipsEmptyPagesAndReturnsAShortOne) {
                           HasSubstr("?continuation-token=t%2F1%3D&" + query + " "),
                           HasSubstr("?continuation-token=t2&")));
   server.script({listing({})});
-  EXPECT_TRUE(list(*bucket).value().is_last);
+  EXPECT_TRUE(list(*bucket, "b/", "a/z").value().is_last);
+  EXPECT_THAT(server.requests(), ElementsAre(Not(HasSubstr("start-after"))));
 }
 
 TEST_F(S3BucketTest, AListingThatIsCutOffOrMakesNoProgressFails) {
