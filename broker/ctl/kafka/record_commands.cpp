@@ -23,11 +23,11 @@
 
 #include "broker/auth/password.h"
 #include "broker/base/printable.h"
+#include "broker/base/utc_time.h"
 #include "broker/ctl/command.h"
 #include "broker/ctl/kafka/topic_arguments.h"
 #include "broker/ctl/kafka/topic_follower.h"
 #include "broker/ctl/progress.h"
-#include "broker/ctl/units.h"
 
 namespace warren::ctl {
 

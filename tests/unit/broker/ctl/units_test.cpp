@@ -5,6 +5,8 @@
 #include <boost/json/object.hpp>
 #include <cstdint>
 
+#include "broker/base/utc_time.h"
+
 namespace warren::ctl {
 namespace {
 
@@ -36,6 +38,11 @@ TEST(Units, OnlyLimitsOfBytesTakeSizes) {
   const object plain{
       {"max-stored-bytes", 1024}, {"max-publish-byte-rate", 1000}, {"max-queues", "1kB"}};
   EXPECT_EQ(plain_limits(given), plain);
+}
+
+TEST(Units, ADurationIsPrintedAsItCanBeTyped) {
+  for (const char* text : {"7d", "36h", "90m", "1s", "1500ms", "0ms"})
+    EXPECT_EQ(duration_text(duration_ms_of(text).value()), text);
 }
 
 TEST(Units, AMomentIsAnAgeOrATimeInUtc) {
