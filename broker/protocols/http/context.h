@@ -40,6 +40,7 @@ struct Certificate;
 
 namespace warren::http {
 
+class ArchiveControl;
 class NodeControl;
 struct ApiState;  // api_state.h
 std::shared_ptr<ApiState> make_api_state();
@@ -107,6 +108,7 @@ struct Context {
 
   // Drains or revives another node.
   std::function<void(const std::string& node, bool drained, Done<void> done)> set_drained;
+  ArchiveControl* archive = nullptr;    // set before the first request
   runtime::Reactor* reactor = nullptr;  // the server's
   std::shared_ptr<ApiState> state = make_api_state();
 };

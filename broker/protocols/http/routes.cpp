@@ -76,6 +76,7 @@ constexpr std::array route_tables{
     &token_request_routes,
     &update_routes,
     &search_routes,
+    &archive_routes,
     &backup_routes,
     &saved_state_routes,
     &restore_routes,

@@ -138,6 +138,7 @@ std::span<const Route> update_routes();
 std::span<const Route> search_routes();
 
 // backup/
+std::span<const Route> archive_routes();
 std::span<const Route> backup_routes();
 std::span<const Route> restore_routes();
 std::span<const Route> saved_state_routes();

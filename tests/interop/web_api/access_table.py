@@ -56,7 +56,7 @@ LISTS = {
     GET federation-links/state/down federation-links/:vhost/state/down
     GET auth/attempts/:node auth/attempts/:node/source
     GET warren/status warren/node warren/members warren/groups warren/elections
-    GET warren/copies warren/message-sizes""",
+    GET warren/copies warren/message-sizes warren/archive""",
 
     Rule(POLICYMAKERS, POLICYMAKERS): """
     GET parameters parameters/:component global-parameters global-parameters/:name

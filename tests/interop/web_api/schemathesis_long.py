@@ -25,6 +25,7 @@ EXCLUDED = re.compile("|".join([
     r"PUT parameters/.*", r"POST (definitions.*|all-configuration)",
     r"POST warren/backup/restore/journals/\{key\}", r"POST warren/members/join",
     r"POST warren/(oauth-token|trust-store/refresh)", r"\w+ warren/node/(addresses|plugins)/.*",
+    r"PUT warren/archive", r"POST warren/archive/verification",
     # These stop the node, or its service.
     r"POST warren/node/(orders/.*|limits)", r"POST warren/members/(leave|forget|drain)",
     r"POST warren/recovery.*",

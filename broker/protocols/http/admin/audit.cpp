@@ -17,9 +17,10 @@ namespace {
 bool operates_cluster(const Route& route) {
   constexpr auto prefixes = std::to_array<std::string_view>(
       {"auth/attempts/", "connections/", "feature-flags/", "queues/quorum/", "rebalance/", "reset",
-       "stream/:vhost/", "stream/connections/", "warren/backup/", "warren/copies/",
-       "warren/federation-upstreams/", "warren/members/", "warren/missed-closings", "warren/node/",
-       "warren/rebalance", "warren/recovery", "warren/retained/"});
+       "stream/:vhost/", "stream/connections/", "warren/archive", "warren/backup/",
+       "warren/copies/", "warren/federation-upstreams/", "warren/members/",
+       "warren/missed-closings", "warren/node/", "warren/rebalance", "warren/recovery",
+       "warren/retained/"});
   const std::string_view path = route.pattern;
   return route.method != "GET" &&
          (path.ends_with("/offsets") || path.ends_with("/restart") || path.ends_with("/activate") ||

@@ -20,6 +20,8 @@
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/federation_links.h"
 #include "broker/protocols/http/awaitables.h"
+#include "broker/protocols/http/backup/archive_control.h"
+#include "broker/protocols/http/backup/archive_problems.h"
 #include "broker/protocols/http/cluster/invalid_objects.h"
 #include "broker/protocols/http/cluster/node_control.h"
 #include "broker/protocols/http/cluster/shortages.h"
@@ -205,6 +207,9 @@ awaitable<Response> get_problems(Context& context, Request request) {
   if (const auto catalog = context.catalog(); catalog && request.is_monitor()) {
     add_failing_cleanups(*catalog, request, problems);
     add_unread_queues(*catalog, request, problems);
+    if (const auto status = context.archive->status())
+      add_archive_problems(*status, runtime::wall_ms_now(), problems);
+    add_paused_links(*catalog, problems);
   }
   co_await add_invalid_objects(context, request, problems);
   json::array rows;

@@ -11,6 +11,7 @@
 #include "broker/protocols/http/cluster/node_control.h"
 #include "broker/protocols/http/context.h"
 #include "tests/support/fake_catalog.h"
+#include "tests/unit/broker/protocols/http/fake_archive.h"
 #include "tests/unit/broker/protocols/http/fake_inspector.h"
 
 namespace warren::http {
@@ -46,6 +47,7 @@ struct FakeContext : Context, tests::FakeCatalog {
         return done(fail(ReplyCode::access_refused, "wrong password"));
       done(found->second);
     };
+    archive = &fake_archive;
     count_login = [](bool) {};
     catalog = [this] { return snapshot_; };
     define = [this](const catalog::Command& command, const auto& done) { done(apply(command)); };
@@ -79,6 +81,7 @@ struct FakeContext : Context, tests::FakeCatalog {
   std::function<Result<queue::BrowsedPage>(Ordinal from)> pages;  // for every queue
   std::function<Result<queue::ReaderOffsets>(std::optional<queue::OffsetReset>)> readers;
   std::shared_ptr<service::ReactorContext> serving;
+  FakeArchive fake_archive;
   std::map<MessageId, Bytes> parts;
   std::vector<std::pair<std::string, std::string>> closed;
 
