@@ -20,6 +20,7 @@ void add_age_families(Page& page, const Readings& readings);
 void add_stream_families(Page& page, const Readings& readings);
 void add_kafka_families(Page& page, const Readings& readings);
 void add_cleaner_families(Page& page, const Readings& readings);
+void add_archive_families(Page& page, const Readings& readings);
 void add_retained_families(Page& page, const Readings& readings);
 void add_control_families(Page& page, const Readings& readings);
 void add_usage_families(Page& page, const Readings& readings);
@@ -37,6 +38,7 @@ inline void add_families(Page& page, const Readings& readings) {
   add_stream_families(page, readings);
   add_kafka_families(page, readings);
   add_cleaner_families(page, readings);
+  add_archive_families(page, readings);
   add_retained_families(page, readings);
   add_control_families(page, readings);
   add_usage_families(page, readings);

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/archive/status.h"
 #include "broker/base/clock.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/inspect/cluster_rows.h"
@@ -20,6 +21,7 @@
 #include "broker/inspect/usage/usage_rows.h"
 #include "broker/metrics/cleaner_meter.h"
 #include "broker/metrics/counts.h"
+#include "broker/metrics/pause_meter.h"
 #include "broker/metrics/store_meter.h"
 #include "broker/metrics/use.h"
 #include "broker/metrics/vhost_storage.h"
@@ -227,6 +229,8 @@ struct Readings {
   FederationReadings federation;
   UsageReadings usage;
   metrics::CleanerReading cleaner;
+  archive::Status archive_status;  // of the whole cluster
+  metrics::Pauses archive_pauses;
   std::vector<RetainedReading> retained;
   std::vector<metrics::VhostStorage> storage;  // of the whole cluster
   inspect::OverdueQueues overdue;  // the worst first; only `max_named_queues` have names
