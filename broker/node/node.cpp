@@ -11,6 +11,7 @@
 #include "broker/auth/local_backend.h"
 #include "broker/auth/startup_backend.h"
 #include "broker/auth_backends/trust_store/trust_store.h"
+#include "broker/bucket/open_bucket.h"
 #include "broker/catalog/level_table.h"
 #include "broker/cluster/repair/rollback_guard.h"
 #include "broker/inspect/node/ages/age_queries.h"
@@ -22,6 +23,7 @@
 #include "broker/node/alarms/node_notices.h"
 #include "broker/node/alarms/resource_watch.h"
 #include "broker/node/alarms/security_check.h"
+#include "broker/node/backup/node_archive.h"
 #include "broker/node/cluster_port.h"
 #include "broker/node/events/system_exchanges.h"
 #include "broker/node/graceful_shutdown.h"
@@ -290,6 +292,8 @@ Result<void> Node::open_cluster_port(const cluster::MemberConfig& member,
 }
 
 Result<void> Node::open_management() {
+  archive_ = std::make_unique<NodeArchive>(bucket::bucket_opener(settings_), status_);
+  http_context_->archive = archive_.get();
   http_context_->state->session_remover.start(
       *http_context_, data_directory_.ended_sessions(),
       std::bind_front(&DataDirectory::set_ended_sessions, data_directory_));
@@ -314,7 +318,7 @@ Result<void> Node::open_management() {
   metrics_ = std::make_unique<NodeMetrics>(
       NodeMetrics::Parts{settings_, status_, *peers_, *database_, *committer_, health_,
                          inspector_->local_node(), query_server_->watch(), *listings_,
-                         login_chains_->http_api, login_chains_->servers, *inspector_});
+                         login_chains_->http_api, login_chains_->servers, *inspector_, *archive_});
   return metrics_->listen(https_endpoint(settings_.tls.prometheus, tls_contexts_.prometheus));
 }
 
@@ -356,6 +360,7 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
   peers_->join(belonging->cluster_id, status_.self, *rollback_guard_, backend_->snapshots());
   rollback_guard_->start();
   query_server_->start(*peers_, backend_->backend().lanes());
+  archive_->start(backend_->backend(), *peers_);
   metrics_->on_loaded(backend_->backend().lanes());
   lifecycle_->on_loaded(*belonging, backend_->backend().lanes());
   // Once the store is marked, the older node is the one that has to give way.
@@ -566,6 +571,7 @@ void Node::stop_serving() {
   if (backend_ && belongs) backend_->hand_over(second_handover_limit);
   if (system_exchanges_) system_exchanges_->stop();
   if (inspector_) inspector_->recorder().stop();
+  if (archive_) archive_->stop();
   if (store_disk_) store_disk_->closing();
   if (backend_) backend_->stop();
   if (rollback_guard_) rollback_guard_->stop();
@@ -588,6 +594,7 @@ void Node::stop() {
   resource_watch_.reset();
   storage_watch_.reset();
   shortage_watch_.reset();
+  archive_.reset();  // before the HTTP server, whose requests may wait in it
   plugins_.reset();
   listeners_.clear();
   contexts_.reset();

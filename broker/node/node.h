@@ -51,6 +51,7 @@ class StoreHistory;
 class DiskBackend;
 class DiskStallWatch;
 class Lifecycle;
+class NodeArchive;
 class NodeDefinitions;
 class NodeInspector;
 class NodeMetrics;
@@ -117,6 +118,7 @@ class Node {
   std::unique_ptr<cluster::Bootstrap> bootstrap_;
   std::unique_ptr<SystemExchanges> system_exchanges_;
   std::unique_ptr<DiskBackend> backend_;
+  std::unique_ptr<NodeArchive> archive_;
   std::unique_ptr<cluster::RollbackGuard> rollback_guard_;
   std::unique_ptr<NodeInspector> inspector_;
   std::unique_ptr<inspect::QueryServer> query_server_;

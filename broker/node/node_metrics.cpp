@@ -11,6 +11,7 @@
 #include "broker/inspect/node/ages/age_queries.h"
 #include "broker/inspect/node/ledger/ledger_readings.h"
 #include "broker/inspect/usage/usage_totals.h"
+#include "broker/node/backup/node_archive.h"
 #include "broker/node/metrics/age_readings.h"
 #include "broker/node/metrics/kafka_readings.h"
 #include "broker/node/metrics/link_readings.h"
@@ -422,6 +423,8 @@ void NodeMetrics::read_node(Readings& readings) const {
     readings.storage = contexts_->all().front()->storage_accounts()->usage();
   }
   readings.cleaner = parts_.health.cleaner()->read();
+  readings.archive_status = parts_.archive.status().value_or(archive::Status());
+  readings.archive_pauses = parts_.archive.pauses();
   node.started_s = started_ms_ / 1000;
   node.cpu_s = static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
   node.heap = runtime::heap_usage();

@@ -28,6 +28,8 @@ struct ServerOptions;
 class SocketCalls;
 }  // namespace prometheus
 
+class NodeArchive;
+
 class NodeMetrics {
  public:
   // These parts, those passed in later, and NodeMetrics itself live until every reactor has
@@ -45,6 +47,7 @@ class NodeMetrics {
     const auth::Chain& logins;
     const auth_backends::ServerStatuses& auth_servers;
     inspect::Inspector& inspector;  // its worker is `worker`
+    const NodeArchive& archive;
   };
 
   explicit NodeMetrics(const Parts& parts) : parts_(parts) {}

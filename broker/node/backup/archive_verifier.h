@@ -1,0 +1,39 @@
+// ArchiveVerifier: verifies one archive at a time, on a thread that exists only meanwhile, and
+// remembers the latest result. Any thread. Only the destructor blocks: it cancels the verification,
+// and waits for the thread.
+#pragma once
+
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "broker/bucket/bucket.h"
+#include "broker/protocols/http/backup/archive_control.h"
+
+namespace warren {
+
+class ArchiveVerifier {
+ public:
+  explicit ArchiveVerifier(bucket::OpenBucket open_bucket) : open_bucket_(std::move(open_bucket)) {}
+
+  // As in http::ArchiveControl.
+  Result<http::Verification> start(std::string url, std::optional<std::uint64_t> until_ms);
+  std::optional<http::Verification> latest() const;
+  bool cancel();
+
+ private:
+  bool is_running() const;  // REQUIRES: the mutex is held
+  Result<void> verify(bucket::Bucket& bucket, std::optional<std::uint64_t> until_ms,
+                      const std::stop_token& stop);
+  void finish(const Result<void>& result, bool is_cancelled);
+
+  const bucket::OpenBucket open_bucket_;
+  mutable std::mutex mutex_;
+  std::optional<http::Verification> latest_;
+  std::jthread thread_;  // last, because it uses the other fields
+};
+
+}  // namespace warren
