@@ -7,6 +7,7 @@
 #include "broker/base/edit_distance.h"
 #include "broker/config/remote_path.h"
 #include "broker/ctl/command_line.h"
+#include "broker/ctl/commands/archive.h"
 #include "broker/ctl/commands/create_certificates.h"
 #include "broker/ctl/commands/move_from.h"
 #include "broker/ctl/kafka/access_commands.h"
@@ -77,6 +78,7 @@ std::span<const Subject> subjects() {
       {"Connections", connection_commands(), {ctl}},
       {"Definitions", definition_commands(), {ctl}},
       {"Backup and restore", backup_commands(), {}},
+      {"The continuous archive", archive_commands(), {}},
       {"Failed Raft groups", failed_group_commands(), {}},
       {"Migration", move_commands(), {ctl}},
       {"This node", node_commands(), {ctl}},

@@ -14,11 +14,27 @@ namespace warren::ctl {
 namespace {
 
 // With --vhost, these would change or export more than the operator meant.
-constexpr auto commands_across_vhosts = std::to_array<std::string_view>(
-    {"backup", "close_all_user_connections", "delete_user", "export_definitions", "force_reset",
-     "give_up_group", "grow", "import_definitions", "post_upgrade", "rebalance", "reset",
-     "set_permissions_globally", "set_user_limits", "clear_user_limits", "set_user_tags", "shrink",
-     "suspend_listeners"});
+constexpr auto commands_across_vhosts =
+    std::to_array<std::string_view>({"backup",
+                                     "close_all_user_connections",
+                                     "delete_user",
+                                     "export_definitions",
+                                     "force_reset",
+                                     "give_up_group",
+                                     "grow",
+                                     "import_definitions",
+                                     "post_upgrade",
+                                     "rebalance",
+                                     "reset",
+                                     "set_permissions_globally",
+                                     "set_user_limits",
+                                     "clear_user_limits",
+                                     "set_user_tags",
+                                     "shrink",
+                                     "suspend_listeners",
+                                     "start_archive",
+                                     "stop_archive",
+                                     "resume_links"});
 
 struct Conflict {
   std::string_view command, option, other;

@@ -86,6 +86,7 @@ int report_refusal(const Options& options, const Reply& reply) {
                     fmt::format("Virtual host '{}' does not exist", options.vhost));
     case 409:
       if (options.command == "create_kafka_topic") return report(options, exit_data, reason);
+      if (options.command == "verify_archive") return report(options, exit_unavailable, reason);
       break;
     case 503:
       if (reason.starts_with("nothing was published"))

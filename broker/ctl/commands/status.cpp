@@ -7,6 +7,7 @@
 
 #include "broker/base/printable.h"
 #include "broker/ctl/command.h"
+#include "broker/ctl/commands/archive.h"
 #include "broker/ctl/commands/plugins.h"
 #include "broker/ctl/node_view.h"
 
@@ -92,6 +93,9 @@ void print_status(const Options& options, const json::value& status) {
   print_section("Config files", lines_of(items_at(status, "config_files"), item));
   print_section("Log file(s)", lines_of(items_at(status, "log_files"), item));
   print_alarms(options, status);
+  if (const std::string lines = options.as_rabbitmq() ? "" : archive_summary(options);
+      !lines.empty())
+    print_section("Archive", lines);
   print_section("Memory", fmt::format("Total memory used: {}\nMemory high watermark: {}",
                                       size("self.mem_used"), size("self.mem_limit")));
   print_section("File Descriptors",

@@ -126,6 +126,86 @@ TEST_F(Commands, HelpSearchesForAllOfItsWords) {
   EXPECT_TRUE(error.contains("Did you mean 'list_queues'?")) << error;
 }
 
+TEST_F(Commands, StartArchiveTakesDurations) {
+  Options start = options("start_archive", {"file:/a"});
+  start.given = {{"--keep", "7d"}, {"--interval", "500ms"}};
+  run(start);
+  start.given = {{"--keep", "a week"}};
+  run(start, exit_usage);
+  ASSERT_EQ(context.fake_archive.orders.size(), 1u);
+  EXPECT_EQ(context.fake_archive.orders[0].keep, std::chrono::days(7));
+  EXPECT_EQ(context.fake_archive.orders[0].interval, Milliseconds(500));
+}
+
+TEST_F(Commands, ArchiveStatusPrintsTimesThatUntilAccepts) {
+  EXPECT_EQ(run(options("archive_status")), "State: off\n");
+  context.fake_archive.present = archive::Status{.state = archive::Status::State::behind,
+                                                 .url = "file:/a",
+                                                 .keep_ms = 604'800'000,
+                                                 .interval_ms = 1000,
+                                                 .oldest_ms = 1000,
+                                                 .newest_ms = 60'007,
+                                                 .lag_ms = 6500,
+                                                 .problem = "it is full",
+                                                 .gaps = {{2000, 9000}}};
+  const std::string text = run(options("archive_status"));
+  for (const std::string line :
+       {"Problem: it is full", "Keep: 7d", "Newest moment: 1970-01-01T00:01:00.007Z", "Lag: 6.5 s",
+        "Gap: no time between 1970-01-01T00:00:02.000Z and 1970-01-01T00:00:09.000Z can be "
+        "restored"})
+    EXPECT_TRUE(text.contains("\n" + line + "\n")) << text;
+  Options as_json = options("archive_status");
+  as_json.formatter = Formatter::json;
+  EXPECT_TRUE(run(as_json).contains(R"("newest":"1970-01-01T00:01:00.007Z")"));
+}
+
+TEST_F(Commands, StatusShowsTheArchiveOnlyIfThereIsOne) {
+  EXPECT_FALSE(run(options("status")).contains("\nArchive\n"));
+  context.fake_archive.present =
+      archive::Status{.state = archive::Status::State::halted, .url = "file:/a"};
+  EXPECT_TRUE(run(options("status")).contains("\nArchive\n\nState: halted\n"));
+}
+
+TEST_F(Commands, VerifyArchiveShowsProgressAndGaps) {
+  context.fake_archive.polls = {{.id = 7, .bytes = 52, .total_bytes = 100},
+                                {.id = 7,
+                                 .state = http::Verification::State::passed,
+                                 .moment_ms = 60'000,
+                                 .cluster_name = "shop",
+                                 .gaps = {{2000, 9000}}}};
+  Options verify = options("verify_archive", {"file:/a"});
+  verify.given = {{"--until", "1970-01-01T00:01:00.007Z"}};
+  const std::string text = run(verify);
+  EXPECT_EQ(context.fake_archive.verified.at(0).second, 60'007u);
+  EXPECT_TRUE(text.contains(" 50 % of ")) << text;
+  EXPECT_TRUE(text.contains("\nGap: ")) << text;
+  EXPECT_TRUE(text.contains("Cluster shop can be restored to 1970-01-01T00:01:00.000Z")) << text;
+}
+
+TEST_F(Commands, VerifyArchiveFailsUnlessItsOwnVerificationPasses) {
+  using enum http::Verification::State;
+  Options verify = options("verify_archive", {"file:/a"});
+  context.fake_archive.polls = {{.id = 7, .state = failed, .error = "log/1 is damaged"}};
+  run(verify, exit_data);
+  EXPECT_TRUE(error.contains("log/1 is damaged")) << error;
+  context.fake_archive.polls = {{.id = 8, .state = passed}};
+  run(verify, exit_unavailable);
+  run(verify, exit_unavailable);  // the node has restarted, and knows no verification
+  context.fake_archive.outcome = fail(ReplyCode::resource_locked, "busy");
+  run(verify, exit_unavailable);
+  verify.given = {{"--until", "yesterday"}};
+  run(verify, exit_usage);
+  verify.given = {{"--cancel", "true"}};
+  run(verify, exit_usage);
+}
+
+TEST_F(Commands, StoppingNoArchiveAndResumingNoLinksAreErrors) {
+  run(options("stop_archive"));
+  context.fake_archive.outcome = fail(ReplyCode::not_found, "no archive");
+  run(options("stop_archive"), exit_data);
+  run(options("resume_links"), exit_data);
+}
+
 TEST(CommandLine, DoesNotSearchForAnUnknownCommand) {
   EXPECT_EQ(run_command_line(std::vector<std::string>{"warrenctl", "topic"}), exit_usage);
 }
