@@ -311,3 +311,29 @@ groups:
         annotations:
           summary: "The last complete backup is {{ $value | humanizeDuration }} old. Check the job that runs 'warrenctl backup'."
           runbook_url: docs/monitor/troubleshooting.md#an-old-backup
+
+      # The archive's metrics are absent without an archive. Its first copy may take an hour.
+      - alert: WarrenArchiveBehind
+        expr: >-
+          max without (instance, pod) (warren_archive_lag_seconds > 3600
+          or warren_archive_lag_seconds and ignoring (state) warren_archive_state{state="behind"} == 1)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive lacks the changes of the last {{ $value | humanizeDuration }}. Run 'warrenctl archive_status'."
+          runbook_url: docs/monitor/troubleshooting.md#archive_behind
+
+      - alert: WarrenArchiveFailing
+        expr: max without (instance, pod, state) (warren_archive_failing or warren_archive_state{state="halted"}) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive is failing or has halted. Run 'warrenctl archive_status' for the reason."
+          runbook_url: docs/monitor/troubleshooting.md#archive_failing
+
+      - alert: WarrenArchiveGap
+        expr: time() - max without (instance, pod) (warren_archive_last_gap_timestamp_seconds > 0) < 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive cannot be restored to a period that ended {{ $value | humanizeDuration }} ago. 'warrenctl archive_status' lists its gaps."
+          runbook_url: docs/monitor/troubleshooting.md#archive_gap

@@ -112,6 +112,37 @@ tests:
         exp_samples:
           - {labels: '{alertname="WarrenBackupTooOld",job="sick"}', value: 1}
 
+  # One alert for each cluster. A short failure, a first copy and an old gap cause none.
+  - interval: 1m
+    input_series:
+      - {series: 'warren_archive_state{job="behind",instance="a",state="behind"}', values: 1x90}
+      - {series: 'warren_archive_state{job="behind",instance="b",state="behind"}', values: 1x90}
+      - {series: 'warren_archive_lag_seconds{job="behind",instance="a"}', values: 30x90}
+      - {series: 'warren_archive_lag_seconds{job="behind",instance="b"}', values: 31x90}
+      - {series: 'warren_archive_state{job="stuck",instance="c",state="behind"}', values: 0x90}
+      - {series: 'warren_archive_lag_seconds{job="stuck",instance="c"}', values: 0+60x90}
+      - {series: 'warren_archive_failing{job="failing",instance="d"}', values: 1x90}
+      - {series: 'warren_archive_state{job="failing",instance="d",state="halted"}', values: 0x90}
+      - {series: 'warren_archive_failing{job="halted",instance="e"}', values: 0x90}
+      - {series: 'warren_archive_state{job="halted",instance="e",state="halted"}', values: 1x90}
+      - {series: 'warren_archive_last_gap_timestamp_seconds{job="gap",instance="f"}', values: 0x9 600x80}
+      - {series: 'warren_archive_last_gap_timestamp_seconds{job="sound",instance="g"}', values: 0x90}
+      - {series: 'warren_archive_failing{job="sound",instance="g"}', values: 0x28 1 1 0x59}
+      - {series: 'warren_archive_state{job="sound",instance="g",state="behind"}', values: 0x28 1 1 0x59}
+      - {series: 'warren_archive_lag_seconds{job="sound",instance="g"}', values: 1x90}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="WarrenArchiveBehind",job="behind"}', value: 1}
+          - {labels: '{alertname="WarrenArchiveFailing",job="failing"}', value: 1}
+          - {labels: '{alertname="WarrenArchiveFailing",job="halted"}', value: 1}
+          - {labels: '{alertname="WarrenArchiveGap",job="gap"}', value: 1}
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing",job=~"stuck|gap|sound"})
+        eval_time: 75m
+        exp_samples:
+          - {labels: '{alertname="WarrenArchiveBehind",job="stuck"}', value: 1}
+
   # The alerts name the queue and the consumer. A backlog that is old only briefly causes none.
   - interval: 1m
     input_series:

@@ -174,10 +174,18 @@ def node_with_a_certificate(directory: str) -> Node:
                                 **ca.issue("server").settings("ssl_options")})
 
 
+def start_archive(folder: pathlib.Path) -> None:
+    folder.mkdir()
+    api = Management(AMQP + 1)
+    api.do("PUT", "warren/archive", {"url": f"file:{folder}"})
+    wait_until(lambda: api.get("warren/archive")["newest_ms"], what="the archive's first moment")
+
+
 def generate() -> str:
     with tempfile.TemporaryDirectory() as directory, node_with_a_certificate(directory) as node:
         node.wait()
         Management(AMQP + 1).do("PUT", "warren/backup/last")  # its metric is absent until then
+        start_archive(pathlib.Path(directory, "archive"))
         with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", AMQP)) as connection:
             use_one_of_each_object(connection)
             return render(read("/metrics"), read("/metrics/per-object"),

@@ -48,6 +48,7 @@ def test_every_finding_has_a_troubleshooting_entry_and_a_test_of_its_advice() ->
     sources = [*(ROOT / "broker/inspect").rglob("*problems.cpp"),
                *(ROOT / "broker/protocols/kafka").rglob("*problems.cpp"),
                ROOT / "broker/protocols/http/cluster/invalid_objects.cpp",
+               ROOT / "broker/protocols/http/backup/archive_problems.cpp",
                ROOT / "broker/node/alarms/node_notices.cpp"]
     kinds = {kind for source in sources
              for kind in re.findall(r'"([a-z]+(?:_[a-z]+)+)"', source.read_text())}

@@ -166,8 +166,10 @@ class TestThreeNodes:
         assert sorted(roles) == ["follower", "follower", "leader"]
 
     def test_prometheus_finds_series_for_our_dashboard_and_rules(
-            self, three: Cluster, tmp_path: Path) -> None:
-        three.ctl(1, "backup", str(tmp_path))  # its metric is absent before the first one
+            self, three: Cluster, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
+        # The metrics of backups and of the archive are absent until then.
+        three.ctl(1, "backup", str(tmp_path))
+        three.ctl(1, "start_archive", f"file:{tmp_path_factory.mktemp('archive')}")
         dashboard = json.loads((MONITORING / "dashboard.json").read_text())
         panel_ids = [panel["id"] for panel in dashboard["panels"]]
         assert len(set(panel_ids)) == len(panel_ids)
@@ -187,6 +189,7 @@ class TestThreeNodes:
             for expression in asked:  # a late scrape makes a series stale for a moment
                 wait_until(lambda it=expression: server.series(it), what=expression)
             assert not [rule["name"] for rule in rules if rule["health"] == "err"]
+        three.ctl(1, "stop_archive")
 
     def test_lost_nodes_show_as_elections_lag_and_an_old_majority(self, three: Cluster) -> None:
         def pages() -> list[Page]:
