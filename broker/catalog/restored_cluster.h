@@ -4,9 +4,9 @@
 #include <charconv>
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/base/standstills.h"
 #include "broker/catalog/commands/metadata_commands.h"
 #include "broker/catalog/snapshot.h"
 
@@ -18,23 +18,23 @@ inline bool are_links_paused(const Snapshot& catalog) {
   return catalog.parameters().find({"", internal_component, paused_links_parameter}) != nullptr;
 }
 
-// The groups' time stood still at `at` for `ms` of the wall clock.
-struct Standstill {
-  Stamp at;
-  std::uint64_t ms = 0;
-};
+// What listings say about a shovel or a link while they are paused.
+inline constexpr char paused_links_reason[] =
+    "this cluster was restored from an archive: run 'warrenctl resume_links' once the archived "
+    "cluster is gone";
 
 // One for each restore, oldest first. The parameter's value is `[at,ms,at,ms,...]`.
-inline std::vector<Standstill> standstills(const Snapshot& catalog) {
-  std::vector<Standstill> all;
+inline Standstills standstills(const Snapshot& catalog) {
+  Standstills all;
   const ParameterInfo* found =
       catalog.parameters().find({"", internal_component, standstills_parameter});
   if (found == nullptr) return all;
   const char* const end = found->value.data() + found->value.size();
   for (const char* next = found->value.data(); end - next > 1;) {
-    Standstill& one = all.emplace_back();
+    Standstill one;
     next = std::from_chars(next + 1, end, one.at.value).ptr;
     if (next != end) next = std::from_chars(next + 1, end, one.ms).ptr;
+    all.add(one);
   }
   return all;
 }
@@ -44,7 +44,8 @@ inline PutParameter add_standstill(const Snapshot& catalog, std::uint64_t from_m
                                    std::uint64_t to_ms) {
   std::string value = "[";
   Stamp at(from_ms);
-  for (const Standstill& one : standstills(catalog)) {
+  const Standstills earlier = standstills(catalog);
+  for (const Standstill& one : earlier.all()) {
     value += std::to_string(one.at.value) + "," + std::to_string(one.ms) + ",";
     at.value -= one.ms;
   }

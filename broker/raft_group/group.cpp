@@ -208,7 +208,7 @@ void Group::try_to_lead(Now now) {
         inquiry_.conclude(time_, context_.driver.self(id_), status_.configuration.voters, now,
                           context_.config.time_patience);
     if (!found) return;
-    begin = std::max(begin, *found);
+    begin = std::max({begin, *found, standstills().resumed_at()});
   }
   time_.lead(begin, now.boot);
   replica_.lead(Term(status_.term.value), begin, now.boot);

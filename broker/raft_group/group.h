@@ -59,6 +59,7 @@ struct GroupContext {
   const Send send;
   const UnheardNodes unheard_nodes;
   const std::function<void(GroupId, std::function<void(bool)>)> confirm_lead;
+  const Standstills& standstills;
 };
 
 class Group final : private Ports {
@@ -68,7 +69,7 @@ class Group final : private Ports {
   // Loads the group's stored state. Fails if its snapshot is damaged and it has no other voter.
   Result<void> load(const raft::StoredGroup& stored, BootTime now);
 
-  // Callbacks from Raft.
+  // Callbacks from Raft. Here and in act(), `now` is without the standstills.
   void apply(std::span<const raft::Entry> entries, BootTime now);
   void on_status(const raft::Status& status, Now now);
   // The group's replicated time is carried in heartbeats and their replies.
@@ -95,7 +96,9 @@ class Group final : private Ports {
   const Suspension& suspension() const { return suspension_; }
   // By this node's clock alone.
   WallOffset own_wall_offset(Now now) const {
-    return time_.known() ? WallOffset::between(now.wall, time_.stamp(now.boot)) : WallOffset();
+    const Stamp wall = now.without(standstills()).wall;
+    return {time_.known() ? WallOffset::between(wall, time_.stamp(now.boot)).ms : 0,
+            &standstills()};
   }
   bool is_suspended() const { return suspension_.current().has_value(); }
 
@@ -154,7 +157,8 @@ class Group final : private Ports {
   void confirm_lead(const std::function<void(bool)>& done) override {
     context_.confirm_lead(GroupId(id_.value), done);
   }
-  WallOffset wall_offset() const override { return wall_clocks_.offset(); }
+  WallOffset wall_offset() const override { return {wall_clocks_.offset().ms, &standstills()}; }
+  const Standstills& standstills() const override { return context_.standstills; }
   void begin_leader_work() override { suspension_.begin_leader_work(); }
   void end_leader_work() override { suspension_.end_leader_work(); }
 

@@ -16,7 +16,8 @@ GroupSet::GroupSet(GroupConfig config, GroupStore& store, raft::Transport& trans
                std::move(owner.make_replica),
                std::move(owner.send),
                std::move(owner.unheard_nodes),
-               std::bind_front(&GroupSet::confirm_lead, this)},
+               std::bind_front(&GroupSet::confirm_lead, this),
+               standstills_},
       on_status_(std::move(owner.on_status)),
       on_removed_(std::move(owner.on_removed)) {}
 
@@ -137,11 +138,15 @@ bool GroupSet::abstain(bool even_after_voting) {
   return in_time;
 }
 
+void GroupSet::set_standstills(Standstills standstills) {
+  if (standstills.all().size() > standstills_.all().size()) standstills_ = std::move(standstills);
+}
+
 bool GroupSet::turn(Now now) {
-  now_ = now;
+  now_ = now.without(standstills_);
   bool more = driver_.turn();
   for (auto& [id, group] : groups_)
-    more |= group->act(now);
+    more |= group->act(now_);
   return more || !driver_.idle();
 }
 

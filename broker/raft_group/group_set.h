@@ -69,6 +69,10 @@ class GroupSet final : private raft::StateMachine, private raft::Transport {
   // Calls raft::Raft::abstain for every replica. On return, the records are queued in the store.
   // Returns false if it is too late for some replica.
   bool abstain(bool even_after_voting);
+  // Call it before the first turn. Fewer than before are ignored: they come from a catalog that is
+  // being repaired.
+  void set_standstills(Standstills standstills);
+  const Standstills& standstills() const { return standstills_; }
   raft::Driver& driver() { return driver_; }
   GroupStore& store() const { return context_.store; }
 
@@ -94,6 +98,7 @@ class GroupSet final : private raft::StateMachine, private raft::Transport {
 
   raft::Transport& transport_;
   raft::Driver driver_;
+  Standstills standstills_;
   const GroupContext context_;
   const std::function<void(GroupId, const raft::Status&)> on_status_;
   const std::function<void(GroupId)> on_removed_;
@@ -104,7 +109,7 @@ class GroupSet final : private raft::StateMachine, private raft::Transport {
   std::map<GroupId, std::unique_ptr<Group>> groups_;
   std::map<std::uint64_t, std::function<void(bool)>> confirming_;
   std::uint64_t last_confirming_ = 0;
-  Now now_;  // the time of the current turn
+  Now now_;  // the time of the current turn, without the standstills
 };
 
 }  // namespace warren::raft_group

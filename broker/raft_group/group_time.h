@@ -3,6 +3,7 @@
 // docs/internals/decisions/0010-replicated-time.md.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
+#include "broker/base/standstills.h"
 #include "broker/queue/stamp_clock.h"
 #include "raft/types.h"
 
@@ -19,6 +21,11 @@ namespace warren::raft_group {
 struct Now {
   BootTime boot{};
   Stamp wall;
+
+  // Members compare the group's time with this, so that it never makes up for a standstill.
+  Now without(const Standstills& standstills) const {
+    return {boot, Stamp(wall.value - std::min(wall.value, standstills.total_ms()))};
+  }
 };
 
 // Beside the log: what the replicated time was at a moment of a boot, so that a restart within that

@@ -36,6 +36,8 @@ class Ports {
   virtual void confirm_lead(const std::function<void(bool)>& done) { done(true); }
   // Zero for a group that reads no wall clock.
   virtual WallOffset wall_offset() const { return {}; }
+  // None for a local group, whose time begins at the wall clock.
+  virtual const Standstills& standstills() const { return no_standstills; }
   // Repeated crashes between these calls suspend the replica.
   virtual void begin_leader_work() {}
   virtual void end_leader_work() {}

@@ -1,24 +1,27 @@
 // WallOffset: how far the wall clock is ahead of a group's time. The group's time ignores clock
-// steps, so the two differ once a clock has been corrected. Times that clients send or see are
-// converted with this. Pure value. docs/internals/decisions/0010-replicated-time.md.
+// steps and standstills, so the two differ after a clock correction or a restore. Times that
+// clients send or see are converted with this. Pure value.
+// docs/internals/decisions/0010-replicated-time.md.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 
 #include "broker/base/ids.h"
+#include "broker/base/standstills.h"
 
 namespace warren::raft_group {
 
 struct WallOffset {
-  std::int64_t ms = 0;  // negative: the wall clock is behind
+  std::int64_t ms = 0;  // apart from the standstills; negative: the wall clock is behind
+  const Standstills* standstills = &no_standstills;  // of the group's lane
 
   // Both readings must be taken at the same moment.
   static WallOffset between(Stamp wall, Stamp group) {
     return {static_cast<std::int64_t>(wall.value - group.value)};
   }
-  Stamp to_wall(Stamp group) const { return shifted(group, ms); }
-  Stamp to_group(Stamp wall) const { return shifted(wall, -ms); }
+  Stamp to_wall(Stamp group) const { return shifted(standstills->to_wall(group), ms); }
+  Stamp to_group(Stamp wall) const { return standstills->to_group(shifted(wall, -ms)); }
 
   auto operator<=>(const WallOffset&) const = default;
 

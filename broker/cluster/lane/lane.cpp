@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "broker/catalog/restored_cluster.h"
 #include "broker/cluster/failures/suspended_leader.h"
 #include "broker/cluster/lane/lane_snapshot_source.h"
 #include "broker/runtime/log.h"
@@ -216,6 +217,7 @@ void Lane::end_incarnation() {
 void Lane::set_catalog(const std::shared_ptr<const catalog::Snapshot>& catalog,
                        const catalog::Effects& effects) {
   const bool places_groups = effects.unknown || !effects.placement_changed.empty();
+  groups_.set_standstills(catalog::standstills(*catalog));
   wake().queues_.set_catalog(catalog, effects);
   sessions_.set_catalog(catalog);
   if (places_groups && ticks_.run()) mover_.on_placement(reactor_.now());
