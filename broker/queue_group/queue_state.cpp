@@ -304,6 +304,7 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
   applied_ = index;
   stamp_ = std::max(stamp_, entry->stamp);
   machine_.set_time(stamp_);
+  machine_.streams().set_standstill_ms(entry->standstill_ms);
   std::size_t discarded = applied.queues.discarded_copies.size();
   if (entry->enables_stream_timers) machine_.enable_stream_timers();
   if (entry->stores_arrivals) machine_.store_arrivals();

@@ -164,6 +164,13 @@ Ordinal Index::search_start(std::uint64_t timestamp_ms) const {
   return tail_.front().offset;
 }
 
+Ordinal Index::arrival_search_start(Stamp time) const {
+  if (head_.empty() || head_.back().arrived >= time) return Ordinal();
+  for (const std::shared_ptr<Page>& page : pages_)
+    if (page->summary.last_arrived >= time) return page->summary.first;
+  return tail_.front().offset;
+}
+
 std::optional<Row> Index::find_time(std::uint64_t timestamp_ms) const {
   std::optional<Row> found;
   for_each(search_start(timestamp_ms), [&](const Row& row) {

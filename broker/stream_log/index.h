@@ -76,6 +76,8 @@ class Index {
   bool add_page(Ordinal from, std::string bytes) const;
   // An offset from which for_each() reaches the result of find_time() within one page.
   Ordinal search_start(std::uint64_t timestamp_ms) const;
+  // The same for the first row that has arrived at that time or later.
+  Ordinal arrival_search_start(Stamp time) const;
 
   // --- Snapshots.
 

@@ -103,7 +103,8 @@ void read_suspended(Lane& lane, const proto::GroupRequest& request,
   if (read->what != queue::BackupRead::What::contents) {
     const raft_group::WallOffset wall = lane.groups().find(id)->own_wall_offset(
         {lane.reactor().now(), Stamp(lane.reactor().wall_ms())});
-    const queue::IndexPage page = queue_group::list_group(state, *read, wall.ms, saved_records);
+    const queue::IndexPage page =
+        queue_group::list_group(state, *read, wall.ms, saved_records, *wall.standstills);
     if (!state.damage().empty()) return respond(group_error(std::string(state.damage())));
     return respond(saved_page(applied, page.cursor, page.records));
   }

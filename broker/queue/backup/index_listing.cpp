@@ -15,8 +15,12 @@ namespace {
 class IndexListing {
  public:
   IndexListing(const Machine& machine, const BackupRead& read, std::int64_t wall_ahead_ms,
-               std::size_t limit)
-      : machine_(machine), what_(read.what), wall_ahead_ms_(wall_ahead_ms), left_(limit) {
+               std::size_t limit, const Standstills& standstills)
+      : machine_(machine),
+        what_(read.what),
+        wall_ahead_ms_(wall_ahead_ms),
+        standstills_(standstills),
+        left_(limit) {
     ByteReader in(read.cursor);
     cursor_ = {QueueId(in.varint()),
                static_cast<Section>(in.u8()),
@@ -43,8 +47,16 @@ class IndexListing {
     Key key{};
   };
 
-  std::uint64_t wall(Stamp stamp) const {
-    return stamp ? stamp.value + static_cast<std::uint64_t>(wall_ahead_ms_) : 0;
+  std::uint64_t wall(Stamp stamp) const { return corrected(standstills_.to_wall(stamp)); }
+  std::uint64_t corrected(Stamp time) const {
+    return time ? time.value + static_cast<std::uint64_t>(wall_ahead_ms_) : 0;
+  }
+  // A single message in the log has its exact time, even if it came from a backup with an arrival
+  // before a standstill.
+  std::uint64_t arrival_of(const QueueRecord& stream, const stream_log::Row& row) const {
+    const bool is_exact =
+        stream.uses_log() && standstills_.was_total(row.timestamp_ms - row.arrived.value);
+    return is_exact ? corrected(Stamp(row.timestamp_ms)) : wall(row.arrived);
   }
   void spend(std::size_t work) { left_ -= std::min(left_, work); }
 
@@ -152,7 +164,7 @@ class IndexListing {
     for_each_row(stream, std::max(from, start), [&](const stream_log::Row& row) {
       const Ordinal first = std::max(row.offset, start);
       IndexRecord record{Kind::in_stream, stream.id,   row.id,
-                         row.size,        first.value, wall(row.arrived)};
+                         row.size,        first.value, arrival_of(stream, row)};
       record.records = static_cast<std::uint32_t>(row.end().value - first.value);
       record.removed = std::min(row.removed, record.records);
       record.row_kind = row.kind;
@@ -201,6 +213,7 @@ class IndexListing {
   const Machine& machine_;
   const BackupRead::What what_;
   const std::int64_t wall_ahead_ms_;
+  const Standstills& standstills_;
   std::size_t left_;
   bool is_full_ = false;
   Cursor cursor_;
@@ -210,8 +223,8 @@ class IndexListing {
 }  // namespace
 
 IndexPage list_index(const Machine& machine, const BackupRead& read, std::int64_t wall_ahead_ms,
-                     std::size_t limit) {
-  return IndexListing(machine, read, wall_ahead_ms, limit).page();
+                     std::size_t limit, const Standstills& standstills) {
+  return IndexListing(machine, read, wall_ahead_ms, limit, standstills).page();
 }
 
 }  // namespace warren::queue

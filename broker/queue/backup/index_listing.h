@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 
+#include "broker/base/standstills.h"
 #include "broker/queue/backup/backup_records.h"
 #include "broker/queue/state/machine.h"
 
@@ -17,9 +18,9 @@ struct IndexPage {
   std::string cursor;   // empty after the last page
 };
 
-// Visits about `limit` messages and queues. `wall_ahead_ms` converts the group's time to the wall
-// clock. REQUIRES: limit > 0.
+// Visits about `limit` messages and queues. `wall_ahead_ms` and `standstills` together convert the
+// group's time to the wall clock. REQUIRES: limit > 0.
 IndexPage list_index(const Machine& machine, const BackupRead& read, std::int64_t wall_ahead_ms,
-                     std::size_t limit);
+                     std::size_t limit, const Standstills& standstills = no_standstills);
 
 }  // namespace warren::queue

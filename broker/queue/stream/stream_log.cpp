@@ -55,8 +55,8 @@ void StreamLog::store(QueueRecord& record, const Message& message, Stamp arrived
   if (record.uses_log())
     return record.messages.append_to_log(
         {message.ordinal, message.records, message.id, message.size, message.properties,
-         batch.timestamp_ms.value_or(arrived.value), arrived, message.removed, batch.kind,
-         batch.transaction},
+         batch.timestamp_ms.value_or(arrived.value + standstill_ms_), arrived, message.removed,
+         batch.kind, batch.transaction},
         record.id, pages_.store());
   CHECK(message.records == 1, "stream {} cannot hold a batch", record.id);
   record.stream->note(message.ordinal, arrived);

@@ -36,6 +36,8 @@ class StreamLog {
  public:
   StreamLog(QueueTable& queues, BodyReferences& bodies) : queues_(queues), bodies_(bodies) {}
 
+  // Call it for each entry. The timestamp of a single message in the log is its arrival plus this.
+  void set_standstill_ms(std::uint64_t ms) { standstill_ms_ = ms; }
   // Gives the message the next offset, then compacts and applies retention. The caller counts the
   // reference to the message and marks the queue as changed. REQUIRES: record.stream.
   // A batch takes `message.records` offsets and has a timestamp. It REQUIRES record.uses_log().
@@ -109,6 +111,7 @@ class StreamLog {
   StreamHolds holds_;
   StreamTimers timers_;
   MakeStreamIndex make_index_;
+  std::uint64_t standstill_ms_ = 0;  // not in snapshots
 };
 
 }  // namespace warren::queue

@@ -62,7 +62,7 @@ AgeLimit::AgeLimit(const QueueRecord& record, std::optional<std::uint64_t> max_a
 Ordinal AgeLimit::estimate_end(const QueueRecord& record) const {
   const stream_log::Index* index = record.messages.log();
   if (index == nullptr || !oldest_kept_) return listed_below_;
-  return std::max(listed_below_, index->search_start(oldest_kept_.value));
+  return std::max(listed_below_, index->arrival_search_start(oldest_kept_));
 }
 
 }  // namespace warren::queue

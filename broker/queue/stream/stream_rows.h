@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "broker/base/standstills.h"
 #include "broker/queue/state/queue_record.h"
 #include "broker/stream_log/row.h"
 
@@ -54,6 +55,11 @@ Ordinal stable_offset(const QueueRecord& record);
 // The offset of the first row with that timestamp or a later one, or else the stream's end. In the
 // MessageList it may be up to a second's messages lower.
 Ordinal offset_at_time(const QueueRecord& record, std::uint64_t timestamp_ms);
+// Returns those that convert the stream's timestamps to the wall clock. A MessageList has only the
+// group's time, but the timestamps in the log include the standstills.
+inline const Standstills& omitted_standstills(const QueueRecord& record, const Standstills& all) {
+  return all.empty() || record.uses_log() ? no_standstills : all;
+}
 
 // Tells which rows of a stream are older than a limit.
 class AgeLimit {

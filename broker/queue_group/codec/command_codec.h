@@ -122,6 +122,7 @@ struct QueueEntry {
   // This entry adds no sequenced producer to these streams. Needs feature level 5.
   std::vector<QueueId> refuses_producers;
   queue::LedgerFacts ledgers;
+  std::uint64_t standstill_ms = 0;  // see Standstills::total_ms(); needs feature level 6
 
   // True if the entry has anything other than batches.
   bool has_facts() const {

@@ -436,6 +436,7 @@ std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry) {
   header.Clear();
   header.set_version(version_of(entry));
   header.set_stamp_ms(entry.stamp.value);
+  header.set_standstill_ms(entry.standstill_ms);
   for (const QueueCreate& create : entry.creates) {
     auto* out = header.add_create();
     out->set_queue(create.queue.value);
@@ -488,6 +489,7 @@ Result<QueueEntry> decode_entry_slice(Bytes data) {
     return malformed_entry("version");
   QueueEntry entry;
   entry.stamp = Stamp(header.stamp_ms());
+  entry.standstill_ms = header.standstill_ms();
   entry.enables_stream_timers = header.version() >= stream_timers_version;
   entry.stores_arrivals = header.stores_arrivals();
   for (const auto& create : header.create())

@@ -24,8 +24,8 @@ void BackupReader::read(const Requester& requester, std::string_view request) {
     return streams_.reply(requester, PartReply());
   if (wanted->what == queue::BackupRead::What::contents)
     return fetches_.push_back({requester, std::move(wanted->ids)});
-  const queue::IndexPage page =
-      list_group(group_.state, *wanted, group_.ports.wall_offset().ms, backup_page_records);
+  const queue::IndexPage page = list_group(group_.state, *wanted, group_.ports.wall_offset().ms,
+                                           backup_page_records, group_.ports.standstills());
   reply(requester, page.cursor, page.records);
 }
 

@@ -244,6 +244,7 @@ void EntryBuilder::build(BootTime now) {
   if (entry.empty() && next_due_at() > now) return;
   move_all(untouches_, entry.untouches);
   entry.stamp = clock_.stamp(now);
+  entry.standstill_ms = group_.ports.standstills().total_ms();
   unproposed_ = encode_entry(std::exchange(next_, {}).entry);
   in_flight_.built();
   built_at_ = now;

@@ -7,6 +7,7 @@
 #include "broker/catalog/level_features.h"
 #include "broker/queue/stream/committed_rows.h"
 #include "broker/queue/stream/stream_readers.h"
+#include "broker/queue/stream/stream_rows.h"
 #include "broker/queue_group/moves/leader_moves.h"
 
 namespace warren::queue_group {
@@ -14,9 +15,12 @@ namespace warren::queue_group {
 namespace {
 
 // Clients specify wall-clock time, but a stream queue records the group's replicated time.
-void to_group_time(queue::StreamReading& reading, const raft_group::Ports& group) {
-  if (reading.from == queue::StreamPoint::time)
-    reading.at = group.wall_offset().to_group(Stamp(reading.at)).value;
+void to_group_time(queue::StreamReading& reading, const queue::QueueRecord& stream,
+                   const raft_group::Ports& group) {
+  if (reading.from != queue::StreamPoint::time) return;
+  const raft_group::WallOffset offset{group.wall_offset().ms,
+                                      &queue::omitted_standstills(stream, group.standstills())};
+  reading.at = offset.to_group(Stamp(reading.at)).value;
 }
 
 }  // namespace
@@ -95,7 +99,7 @@ bool Requests::serve(const ConsumeRequest& request, Waiting& one, BootTime) {
     return without_queue(one, request.catalog_index, consumer.queue,
                          queue::ConsumeReply{consumer.number});
   consumes_[{one.requester.session, consumer.number}] = one.requester;
-  if (consumer.reading) to_group_time(*consumer.reading, ports_);
+  if (consumer.reading) to_group_time(*consumer.reading, *machine_.find(consumer.queue), ports_);
   by_.dispatcher.add_consumer(one.requester.session, consumer);
   return true;
 }
@@ -345,7 +349,7 @@ bool Requests::serve(const OffsetsRequest& request, Waiting& one, BootTime now) 
   if (!one.reset) {
     if (now < grace_ends_) return false;
     queue::OffsetReset wanted = *request.reset;
-    to_group_time(wanted.to, ports_);
+    to_group_time(wanted.to, *record, ports_);
     const auto asked = readers.reset(
         *record, wanted, by_.reconciler.snapshot().allows(catalog::recorded_resets_level));
     if (!asked) return reply(one, OffsetsReply{{}, asked.error()});

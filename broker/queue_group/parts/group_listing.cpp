@@ -65,14 +65,17 @@ queue::IndexPage streams_awaiting_commits(const queue::Machine& machine) {
 }  // namespace
 
 queue::IndexPage list_group(const QueueState& state, const queue::BackupRead& read,
-                            std::int64_t wall_ahead_ms, std::size_t limit) {
+                            std::int64_t wall_ahead_ms, std::size_t limit,
+                            const Standstills& standstills) {
   if (read.what == queue::BackupRead::What::last_cleaning) return last_cleaning_of(state.machine());
   if (read.what == queue::BackupRead::What::open_transactions)
     return open_transactions_page(state.machine());
   if (read.what == queue::BackupRead::What::awaiting_commits)
     return streams_awaiting_commits(state.machine());
   if (read.what != queue::BackupRead::What::state)
-    return queue::list_index(state.machine(), read, wall_ahead_ms, limit);
+    return queue::list_index(state.machine(), read, wall_ahead_ms, limit, standstills);
+  // The times of the parts decide when something expires, so they keep their distance from now.
+  wall_ahead_ms += static_cast<std::int64_t>(standstills.total_ms());
   ByteReader position(read.cursor);
   const queue::PartId first{position.u8()};
   ByteWriter out;

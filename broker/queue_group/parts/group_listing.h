@@ -12,6 +12,7 @@ namespace warren::queue_group {
 
 // The arguments are those of queue::list_index().
 queue::IndexPage list_group(const QueueState& state, const queue::BackupRead& read,
-                            std::int64_t wall_ahead_ms, std::size_t limit);
+                            std::int64_t wall_ahead_ms, std::size_t limit,
+                            const Standstills& standstills = no_standstills);
 
 }  // namespace warren::queue_group

@@ -100,6 +100,11 @@ const queue::QueueRecord* ReplicaReads::stream_of(const Job& job) const {
   return record != nullptr && record->stream ? record : nullptr;
 }
 
+std::uint64_t ReplicaReads::to_stream_time(const queue::QueueRecord& stream,
+                                           std::uint64_t wall_ms) const {
+  return queue::omitted_standstills(stream, groups_.standstills()).to_group(Stamp(wall_ms)).value;
+}
+
 void ReplicaReads::release(Job& job) const {
   setting_.room->demanded -= std::exchange(job.demanded, 0);
   job.page = {};
@@ -178,7 +183,7 @@ void ReplicaReads::survey(JobAt job, BootTime now, std::size_t& left) {
   const LogSurvey& asked = *job->query.survey;
   if (!replica_.leads()) return answer(ready_, job, {});
   if (asked.is_confirmed && !is_confirmed(*job)) return ask_quorum(job, now);
-  SurveyResult result = survey_streams(machine(), asked);
+  SurveyResult result = survey_streams(machine(), asked, groups_.standstills());
   left -= std::min(left, (asked.streams.size() + result.visited_rows) * surveyed_item_bytes);
   if (result.is_behind && !is_confirmed(*job)) return ask_quorum(job, now);
   if (job->query.wait > BootTime(0) && !job->watch && !result.has_news && !result.is_behind) {
@@ -194,7 +199,8 @@ void ReplicaReads::skip_unwanted_rows(Job& job) const {
   LogRead& read = job.query.read;
   const queue::QueueRecord* record = stream_of(job);
   if (record == nullptr || job.query.question != LogQuestion::read) return;
-  read.from = read.from_time_ms ? skip_earlier_rows(*record, read.from, *read.from_time_ms)
+  read.from = read.from_time_ms ? skip_earlier_rows(*record, read.from,
+                                                    to_stream_time(*record, *read.from_time_ms))
                                 : VisibleRows(*record, read.isolation).skip_hidden(read.from);
 }
 
@@ -227,8 +233,9 @@ void ReplicaReads::answer_as_leader(JobAt job) {
   ReplicaAnswer found{ReplicaVerdict::answered, NodeId(status.leader.node)};
   if (job->query.question == LogQuestion::bounds) found.bounds = bounds_of(record);
   if (record != nullptr && job->query.question == LogQuestion::time)
-    found.offset = std::min(queue::offset_at_time(*record, job->query.timestamp_ms),
-                            queue::stable_offset(*record));
+    found.offset =
+        std::min(queue::offset_at_time(*record, to_stream_time(*record, job->query.timestamp_ms)),
+                 queue::stable_offset(*record));
   found.replicas = {found.leader, Term(status.term.value), {found.leader}};
   for (const raft::MemberId& voter : status.configuration.voters)
     if (!std::ranges::count(found.replicas.members, NodeId(voter.node)))
@@ -250,8 +257,12 @@ ReplicaAnswer ReplicaReads::page_answer(const Job& job, std::vector<LogItem> ite
   }
   if (page.items.empty()) return found;
   // The tail of a compacted stream has rows that were replaced.
-  if (record != nullptr && !record->uses_log())
+  if (record != nullptr && !record->uses_log()) {
     page.first = std::min(page.first, page.items.front().row.offset);
+    if (const Standstills& standstills = groups_.standstills(); !standstills.empty())
+      for (LogItem& item : page.items)
+        item.row.timestamp_ms = standstills.to_wall(item.row.arrived).value;
+  }
   page.next = page.items.back().row.end();
   if (record != nullptr)
     page.next = VisibleRows(*record, job.query.read.isolation).skip_hidden(page.next);

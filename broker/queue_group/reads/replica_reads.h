@@ -69,6 +69,7 @@ class ReplicaReads final : private ReplicaWatcher {
   void on_restored() override { is_restored_ = true; }
   const queue::Machine& machine() const { return replica_.state().machine(); }
   const queue::QueueRecord* stream_of(const Job& job) const;
+  std::uint64_t to_stream_time(const queue::QueueRecord& stream, std::uint64_t wall_ms) const;
 
   // Each of these takes the job out of its list.
   void answer(Jobs& from, JobAt job, ReplicaAnswer answer);

@@ -47,13 +47,14 @@ std::size_t measure_backlog(const queue::QueueRecord& record, const SurveyedStre
 
 // The times of the MessageList rise with its offsets.
 std::optional<std::uint64_t> highest_timestamp(const queue::QueueRecord& record,
+                                               const Standstills& standstills,
                                                std::size_t& visited_rows) {
   const stream_log::Index* index = record.messages.log();
   std::optional<std::uint64_t> highest;
   const auto note = [&](std::uint64_t time) { highest = std::max(highest.value_or(0), time); };
   if (!record.messages.top().messages.empty()) {
     const Ordinal end = index == nullptr ? record.messages.top().next : index->front().offset;
-    note(record.stream->time_of(end.previous()).value);
+    note(standstills.to_wall(record.stream->time_of(end.previous())).value);
   }
   if (index == nullptr) return highest;
   for (const auto& page : index->pages())
@@ -68,7 +69,8 @@ std::optional<std::uint64_t> highest_timestamp(const queue::QueueRecord& record,
 
 }  // namespace
 
-SurveyResult survey_streams(const queue::Machine& machine, const LogSurvey& survey) {
+SurveyResult survey_streams(const queue::Machine& machine, const LogSurvey& survey,
+                            const Standstills& standstills) {
   SurveyResult result;
   result.extents.reserve(survey.streams.size());
   std::uint64_t measured_bytes = 0;
@@ -86,7 +88,7 @@ SurveyResult survey_streams(const queue::Machine& machine, const LogSurvey& surv
       extent.is_paused = record->settings->is_paused();
       extent.is_compacted = record->keys != nullptr;
       if (survey.finds_times)
-        extent.highest_timestamp_ms = highest_timestamp(*record, result.visited_rows);
+        extent.highest_timestamp_ms = highest_timestamp(*record, standstills, result.visited_rows);
     }
     result.has_news |= extent.is_deleted || extent.end > asked.seen_end ||
                        (extent.end == asked.seen_end && extent.unstable < asked.seen_unstable);

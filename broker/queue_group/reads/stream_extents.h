@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "broker/base/standstills.h"
 #include "broker/queue/state/machine.h"
 #include "broker/queue_group/reads/log_survey.h"
 
@@ -17,7 +18,8 @@ struct SurveyResult {
   std::size_t visited_rows = 0;
 };
 
-SurveyResult survey_streams(const queue::Machine& machine, const LogSurvey& survey);
+SurveyResult survey_streams(const queue::Machine& machine, const LogSurvey& survey,
+                            const Standstills& standstills = no_standstills);
 
 // Skips the rows from that offset on that have lower timestamps or no records, and returns the
 // offset after them. It also stops before a page of the index that is not in memory. REQUIRES:
