@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/restored_cluster.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/backup/backup.h"
 #include "broker/protocols/http/catalog_change.h"
@@ -115,6 +116,7 @@ awaitable<Response> get_stream_rows(Context& context, Request request) {
   if (!page) co_return refusal(page.error());
   ByteWriter out;
   out.varint(page->stable().value);
+  const Standstills standstills = catalog::standstills(*context.catalog());
   for (const service::LogItem& item : page->items) {
     queue::Content content = item.content;
     std::expected<std::string, Response> body;
@@ -131,7 +133,7 @@ awaitable<Response> get_stream_rows(Context& context, Request request) {
     const queue::IndexRecord record{
         .kind = queue::IndexRecord::Kind::in_stream,
         .number = item.row.offset.value,
-        .time = has_own_time ? item.row.arrived.value : item.row.timestamp_ms,
+        .time = has_own_time ? standstills.to_wall(item.row.arrived).value : item.row.timestamp_ms,
         .records = item.row.records};
     record.encode(out);
     encode_without_transaction(out, content);

@@ -14,6 +14,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/catalog/restored_cluster.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
@@ -30,8 +31,9 @@ namespace {
 namespace json = boost::json;
 using boost::asio::awaitable;
 
-std::string what_is_missing(Stamp survived) {
+std::string what_is_missing(const catalog::Snapshot& catalog, Stamp survived) {
   if (!survived) return "everything";
+  survived = catalog::standstills(catalog).to_wall(survived);
   return fmt::format("changes made after {:%F %T} UTC",
                      fmt::gmtime(static_cast<std::time_t>(survived.value / 1000)));
 }
@@ -45,8 +47,9 @@ awaitable<Response> get_recovery(Context& context, Request) {
   });
   losses->catalog->for_each_queue([&](const catalog::QueueInfo& queue) {
     if (const auto at = losses->groups.find(queue.group); at != losses->groups.end())
-      queues.push_back(json::object{
-          {"vhost", queue.vhost}, {"name", queue.name}, {"may_miss", what_is_missing(at->second)}});
+      queues.push_back(json::object{{"vhost", queue.vhost},
+                                    {"name", queue.name},
+                                    {"may_miss", what_is_missing(*losses->catalog, at->second)}});
   });
   json::object out{{"cluster_name", losses->catalog->cluster_name()},
                    {"needed", !losses->groups.empty()},
@@ -54,7 +57,7 @@ awaitable<Response> get_recovery(Context& context, Request) {
                    {"lost", std::move(lost)},
                    {"queues", std::move(queues)}};
   if (const auto at = losses->groups.find(catalog_group_id); at != losses->groups.end())
-    out["definitions_may_miss"] = what_is_missing(at->second);
+    out["definitions_may_miss"] = what_is_missing(*losses->catalog, at->second);
   co_return Response{200, std::move(out)};
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/base/mqtt_slice.h"
+#include "broker/catalog/restored_cluster.h"
 #include "broker/config/settings.h"
 #include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/awaitables.h"
@@ -47,7 +48,7 @@ constexpr std::size_t max_stored_per_request = 2048, max_retained_per_request = 
 constexpr std::size_t max_retained_payload_bytes = 1u << 20;
 constexpr Milliseconds retained_request_time{5000};
 
-json::object retained_row(const queue::Delivery& message) {
+json::object retained_row(const queue::Delivery& message, const Standstills& standstills) {
   const MqttSlice slice = read_mqtt_slice(message.content.native).value_or(MqttSlice());
   std::uint64_t bytes = message.content.body.size();
   for (const queue::BodyPart& part : message.parts)
@@ -57,7 +58,9 @@ json::object retained_row(const queue::Delivery& message) {
                    {"payload_bytes", bytes},
                    {"client_id", std::string(slice.client_id)},
                    {"expires_at", nullptr}};
-  if (slice.expiry_s) row["expires_at"] = slice.published_at_ms / 1000 + *slice.expiry_s;
+  if (!slice.expiry_s) return row;
+  const Stamp published = standstills.to_group(Stamp(slice.published_at_ms));
+  row["expires_at"] = standstills.to_wall(published.next(*slice.expiry_s * 1000ULL)).value / 1000;
   return row;
 }
 
@@ -139,7 +142,7 @@ class RetainedPass {
 
   awaitable<std::optional<Response>> visit(const queue::Delivery& message, GroupWriter* writer) {
     ++visited_;
-    json::object row = retained_row(message);
+    json::object row = retained_row(message, standstills_);
     const std::string topic(row["topic"].get_string());
     auth::Decision decision = co_await access_.to_topic(auth::Access::read, topic);
     if (decision == auth::Decision::allowed && writer != nullptr) {
@@ -168,6 +171,7 @@ class RetainedPass {
   RetainedQuery query_;
   std::optional<Ordinal> next_ = query_.browse.from;  // none: the end is reached
   const BootTime deadline_ = runtime::boot_now() + retained_request_time;
+  const Standstills standstills_ = catalog::standstills(*context_.catalog());
   json::array rows_;
   std::size_t visited_ = 0, refused_ = 0, payload_bytes_ = 0;
 };

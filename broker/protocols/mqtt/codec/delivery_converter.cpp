@@ -26,8 +26,10 @@ using RawField = amqp::TableWalk::RawField;
 constexpr std::string_view encoded_sections_type = "message/vnd.rabbitmq.amqp";
 
 // The clock of this node may be behind that of the publisher's node.
-std::uint32_t remaining_expiry_s(const MqttSlice& slice, std::uint64_t now_ms) {
-  const std::uint64_t waited_s = (now_ms - std::min(now_ms, slice.published_at_ms)) / 1000;
+std::uint32_t remaining_expiry_s(const MqttSlice& slice, const DeliveryContext& context) {
+  const Stamp now = context.standstills->to_group(Stamp(context.now_ms));
+  const Stamp published = context.standstills->to_group(Stamp(slice.published_at_ms));
+  const std::uint64_t waited_s = (now.value - std::min(now, published).value) / 1000;
   const std::uint64_t expiry_s = slice.expiry_s.value_or(0);
   return static_cast<std::uint32_t>(expiry_s - std::min(expiry_s, waited_s));
 }
@@ -38,7 +40,7 @@ std::string_view topic_for_key(const MqttSlice& slice, std::string_view routing_
 }
 
 ConvertedDelivery as_published(const MqttSlice& slice, const StoredMessage& message,
-                               std::uint64_t now_ms) {
+                               const DeliveryContext& context) {
   Publish publish{.topic = topic_for_key(slice, message.routing_key),
                   .qos = slice.qos,
                   .retain = slice.retain,
@@ -46,7 +48,7 @@ ConvertedDelivery as_published(const MqttSlice& slice, const StoredMessage& mess
                   .payload = message.body};
   // Dead-lettering removes the expiration.
   if (slice.expiry_s && amqp10::read_basic_view(message.properties).expiration)
-    publish.message_expiry_s = remaining_expiry_s(slice, now_ms);
+    publish.message_expiry_s = remaining_expiry_s(slice, context);
   return {publish, slice.client_id};
 }
 
@@ -93,7 +95,7 @@ std::optional<std::string> key_in_address(std::string_view address, std::string_
 ConvertedDelivery DeliveryConverter::convert(const StoredMessage& message,
                                              const DeliveryContext& context) {
   if (const std::optional<MqttSlice> slice = read_mqtt_slice(message.native))
-    return as_published(*slice, message, context.now_ms);
+    return as_published(*slice, message, context);
 
   for (std::string* buffer : {&properties_, &value_properties_, &payload_, &scratch_})
     amqp10::clear_buffer(*buffer);

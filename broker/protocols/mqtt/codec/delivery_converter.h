@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "broker/base/standstills.h"
 #include "broker/protocols/mqtt/codec/packets.h"
 
 namespace warren::amqp10 {
@@ -27,6 +28,7 @@ struct DeliveryContext {
   Version version = Version::v5;
   std::string_view exchange;  // an AMQP 1.0 reply-to on this exchange becomes the Response Topic
   std::uint64_t now_ms = 0;   // since the Unix epoch
+  const Standstills* standstills = &no_standstills;  // they do not count as time waited
 };
 
 struct ConvertedDelivery {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/base/utf8.h"
+#include "broker/catalog/restored_cluster.h"
 #include "broker/protocols/mqtt/codec/encode.h"
 #include "broker/protocols/mqtt/codec/topic.h"
 #include "broker/runtime/log.h"
@@ -16,10 +17,17 @@ OutboundMessage PublishWriter::prepare(const queue::Content& content, std::strin
                                        std::span<const queue::BodyPart> parts) {
   const std::uint64_t now_ms =
       context_.version == Version::v5 ? context_.client.context().reactor().wall_ms() : 0;
-  const ConvertedDelivery converted =
-      converter_.convert({content.routing_key, properties, content.native,
-                          parts.empty() ? content.body : std::string_view()},
-                         {context_.version, context_.settings.exchange, now_ms});
+  const auto convert = [&](const Standstills& standstills) {
+    return converter_.convert({content.routing_key, properties, content.native,
+                               parts.empty() ? content.body : std::string_view()},
+                              {context_.version, context_.settings.exchange, now_ms, &standstills});
+  };
+  ConvertedDelivery converted = convert(no_standstills);
+  // Only a message that expires is worth a look into the catalog.
+  if (converted.publish.message_expiry_s)
+    if (const Standstills standstills = catalog::standstills(context_.client.context().catalog());
+        !standstills.empty())
+      converted = convert(standstills);
   OutboundMessage message{.content = content,
                           .publish = converted.publish,
                           .payload_bytes = content.body.size(),

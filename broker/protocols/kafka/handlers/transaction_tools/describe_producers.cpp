@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/catalog/restored_cluster.h"
 #include "broker/protocols/kafka/codec/messages/transaction_tools.h"
 #include "broker/protocols/kafka/coordinator/producer_listing.h"
 #include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
@@ -18,10 +19,12 @@ namespace warren::kafka {
 namespace {
 
 DescribeProducersResponse::Producer described_producer(const stream_log::ListedProducer& listed,
-                                                       std::uint64_t wall_ms) {
-  DescribeProducersResponse::Producer producer{static_cast<std::int64_t>(listed.producer_id),
-                                               listed.epoch, listed.last_sequence,
-                                               static_cast<std::int64_t>(wall_ms - listed.idle_ms)};
+                                                       std::uint64_t wall_ms,
+                                                       const Standstills& standstills) {
+  const Stamp last_active(standstills.to_group(Stamp(wall_ms)).value - listed.idle_ms);
+  DescribeProducersResponse::Producer producer{
+      static_cast<std::int64_t>(listed.producer_id), listed.epoch, listed.last_sequence,
+      static_cast<std::int64_t>(standstills.to_wall(last_active).value)};
   if (!listed.open || listed.open->offsets.empty()) return producer;
   producer.coordinator_epoch = coordinator_epoch_of(listed.open->id.number);
   producer.transaction_start_offset = static_cast<std::int64_t>(listed.open->offsets.first.value);
@@ -60,8 +63,10 @@ class DescribeProducers : public std::enable_shared_from_this<DescribeProducers>
     auto on_listed = [self = shared_from_this(), index, done](const ListedProducers& listed) {
       if (!listed) return done(ErrorCode::coordinator_not_available);
       const std::uint64_t wall_ms = self->call_.context().node().reactor().wall_ms();
+      const Standstills standstills = catalog::standstills(self->call_.context().catalog());
       for (const stream_log::ListedProducer& one : *listed)
-        self->rows_[index].result.producers.push_back(described_producer(one, wall_ms));
+        self->rows_[index].result.producers.push_back(
+            described_producer(one, wall_ms, standstills));
       done(ErrorCode::none);
     };
     read_producers(call_.context().node(), rows_[index].group,
