@@ -108,8 +108,10 @@ LinkFindings examine_links(std::span<const FederationLink> links, std::uint64_t 
                           [=](const auto& link) { return is_link_down(link, now_ms); }),
       .behind = by_upstream(links, &AffectedLinks::backlog,
                             [=](const auto& link) { return is_link_behind(link, max_backlog); }),
-      .paused = by_upstream(links, &AffectedLinks::count,
-                            [](const auto& link) { return link.status == "paused"; })};
+      // The links of a restored cluster have a reason, and a finding of their own.
+      .paused = by_upstream(links, &AffectedLinks::count, [](const auto& link) {
+        return link.status == "paused" && link.reason.empty();
+      })};
 }
 
 void add_link_problems(const LinkFindings& findings, std::vector<Problem>& problems) {

@@ -13,15 +13,16 @@ namespace {
 // An id is unique in the cluster, so the command needs no vhost.
 int restart_federation_link(const Options& options) {
   const std::string& id = options.argument(0);
-  const Answer links = fetch(options, "/api/federation-links?columns=id,vhost,node,paused");
+  const Answer links = fetch(options, "/api/federation-links?columns=id,vhost,node,paused,error");
   if (!links) return links.error();
   const Missing missing{fmt::format(
       "there is no federation link with the ID '{}': list the IDs with federation_status", id)};
   for (const boost::json::value& link : items_of(*links)) {
     if (display_text(link, "id") != id) continue;
-    if (flag_at(link, "paused"))
+    if (const std::string reason = display_text(link, "error"); flag_at(link, "paused"))
       return report(options, exit_data,
-                    "the link is paused: start it with resume_federation_upstream");
+                    "the link is paused: " +
+                        (reason.empty() ? "start it with resume_federation_upstream" : reason));
     std::string node = display_text(link, "node");
     if (node.empty()) node = node_name(options);
     say(options, fmt::format("Restarting federation link {} on node {}", id, node));

@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "broker/auth/public_cluster_id.h"
+#include "broker/catalog/restored_cluster.h"
 #include "broker/node/jobs/link_listing.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/spawn.h"
@@ -33,6 +34,8 @@ void LinkJobs::poll() {
   follow(parts_.status.catalog());
   set_slots(claims_.decide(*catalog_, lease, has_jobs(), parts_.reactor.now()));
   claims_.write_proposal();
+  // A cleanup would delete a queue that the archived cluster may still use.
+  if (are_all_paused_) return;
   start_links();
   records_->poll(slots_, context_);
 }
@@ -53,6 +56,7 @@ std::optional<JobLease> LinkJobs::current_lease() const {
 void LinkJobs::follow(std::shared_ptr<const catalog::Snapshot> catalog) {
   if (catalog == catalog_) return;
   const auto before = std::exchange(catalog_, std::move(catalog));
+  are_all_paused_ = catalog::are_links_paused(*catalog_);
   records_->follow(catalog_->parameters());
   for (const std::string& key : table_.update(catalog_)) {
     replace(key);
@@ -149,7 +153,8 @@ std::vector<inspect::FederationLink> LinkJobs::owned_links(const std::string& vh
     if (!vhost.empty() && spec.vhost != vhost) continue;
     rows.push_back(link_row(
         spec, parts_.settings.node_name,
-        owned.link ? owned.link->status() : federation::LinkStatus{.since_ms = owned.since_ms}));
+        owned.link ? owned.link->status() : federation::LinkStatus{.since_ms = owned.since_ms},
+        are_all_paused_));
   }
   return rows;
 }
@@ -183,7 +188,7 @@ std::vector<inspect::FederationLink> LinkJobs::all_links(
       status.state = federation::LinkState::starting;
     rows.push_back(link_row(spec,
                             holder != nullptr ? holder->owner.node : parts_.settings.node_name,
-                            std::move(status)));
+                            std::move(status), are_all_paused_));
   }
   return rows;
 }

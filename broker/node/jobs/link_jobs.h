@@ -69,6 +69,7 @@ class LinkJobs final : public inspect::LinkSource {
   const std::shared_ptr<LinkRecords> records_;
   std::map<std::string, Owned> owned_;  // by key
   std::set<std::string> to_start_;
+  bool are_all_paused_ = false;  // see catalog::are_links_paused()
   std::multimap<ExchangeName, federation::Link*> exchange_links_;
 };
 

@@ -4,17 +4,19 @@
 #include <array>
 #include <utility>
 
+#include "broker/catalog/restored_cluster.h"
 #include "broker/federation/link_runner.h"
 
 namespace warren {
 
 inspect::FederationLink link_row(const federation::LinkSpec& spec, std::string node,
-                                 federation::LinkStatus status) {
+                                 federation::LinkStatus status, bool are_all_paused) {
   constexpr std::array state_names{"starting", "running", "blocked", "error"};
   const federation::Upstream& upstream = spec.upstream;
   const bool is_exchange = spec.kind == federation::LinkKind::exchange;
-  if (upstream.paused) {
-    status.reason.clear();
+  const bool is_paused = upstream.paused || are_all_paused;
+  if (is_paused) {
+    status.reason = upstream.paused ? "" : catalog::paused_links_reason;
   } else if (!upstream.error.empty()) {
     status.state = federation::LinkState::error;
     status.reason = upstream.error;
@@ -35,7 +37,7 @@ inspect::FederationLink link_row(const federation::LinkSpec& spec, std::string n
           .consumer_tag = is_exchange ? "" : upstream.consumer_tag,
           .uri = std::move(status.uri),
           .node = std::move(node),
-          .status = upstream.paused ? "paused" : state_names.at(std::to_underlying(status.state)),
+          .status = is_paused ? "paused" : state_names.at(std::to_underlying(status.state)),
           .since_ms = status.since_ms,
           .reason = std::move(status.reason),
           .last_error = std::move(status.last_error),

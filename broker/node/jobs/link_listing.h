@@ -9,8 +9,9 @@
 
 namespace warren {
 
-// If the upstream is paused or unusable, the row says that instead of the status.
+// If the upstream is paused or unusable, or all links are paused, the row says that instead of the
+// status.
 inspect::FederationLink link_row(const federation::LinkSpec& spec, std::string node,
-                                 federation::LinkStatus status);
+                                 federation::LinkStatus status, bool are_all_paused);
 
 }  // namespace warren

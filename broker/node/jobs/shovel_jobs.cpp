@@ -3,6 +3,7 @@
 #include <boost/asio/io_context.hpp>
 #include <utility>
 
+#include "broker/catalog/restored_cluster.h"
 #include "broker/jobs/claim.h"
 #include "broker/json/fields.h"
 #include "broker/runtime/spawn.h"
@@ -111,7 +112,10 @@ void ShovelJobs::supervise(const catalog::Snapshot& catalog, const JobLease& lea
   if (running == nullptr) {
     const auto fault = shovel::fault_of(json_util::parsed(parameter.value));
     own.status = {{"state", fault ? "terminated" : "paused"}};
-    if (fault) own.status["reason"] = *fault;
+    if (fault)
+      own.status["reason"] = *fault;
+    else if (catalog::are_links_paused(catalog))
+      own.status["reason"] = catalog::paused_links_reason;
     return own.status == claim.status ? void() : note(own);
   }
   if (running->shovel.is_finished())
@@ -130,6 +134,7 @@ void ShovelJobs::supervise(const catalog::Snapshot& catalog, const JobLease& lea
 
 // Returns null if the shovel is paused or its definition is invalid.
 ShovelJobs::Running* ShovelJobs::run(const catalog::Snapshot& catalog, const std::string& key) {
+  if (catalog::are_links_paused(catalog)) return nullptr;
   const catalog::ParameterInfo& parameter = defined_.at(key);
   if (const auto known = running_.find(key); known != running_.end()) {
     if (known->second.definition == parameter.value) return &known->second;

@@ -4,6 +4,7 @@
 #include <boost/asio/io_context.hpp>
 #include <utility>
 
+#include "broker/catalog/restored_cluster.h"
 #include "broker/jobs/claim.h"
 #include "broker/json/fields.h"
 #include "broker/node/shovels/static_definition.h"
@@ -16,12 +17,6 @@ namespace {
 
 // Changes to counters alone are written rarely, because each write changes the catalog.
 constexpr Milliseconds static_counters_period{5000};
-
-boost::json::object static_status_of(const shovel::Shovel& shovel) {
-  boost::json::object status = shovel.status();
-  if (shovel.is_finished()) status["state"] = "terminated";
-  return status;
-}
 
 }  // namespace
 
@@ -37,11 +32,25 @@ StaticShovels::StaticShovels(runtime::Reactor& reactor, const config::Settings& 
                         read_static_shovel(name, term).value(),
                         StoredPosition(key)});
     running_.back().position.follow(catalog);
-    start(running_.back());
+    start(running_.back(), catalog);
   }
 }
 
-void StaticShovels::start(Running& running) {
+boost::json::object StaticShovels::status_of(const Running& running) {
+  if (running.shovel) {
+    boost::json::object status = running.shovel->status();
+    if (running.shovel->is_finished()) status["state"] = "terminated";
+    return status;
+  }
+  boost::json::object status{{"state", "paused"}, {"reason", catalog::paused_links_reason}};
+  const shovel::Definition& ends = running.definition;
+  shovel::describe_end(status, "src", ends.source, ends.source.uris.front());
+  shovel::describe_end(status, "dest", ends.destination, ends.destination.uris.front());
+  return status;
+}
+
+void StaticShovels::start(Running& running, const catalog::Snapshot& catalog) {
+  if (catalog::are_links_paused(catalog)) return;
   running.shovel.emplace(reactor_.io().get_executor(), running.identity, running.definition, local_,
                          running.position.shared());
   runtime::spawn(reactor_, running.key, running.shovel->run());
@@ -56,13 +65,14 @@ void StaticShovels::leave(CatalogWriter& writer) {
 
 void StaticShovels::report(const catalog::Snapshot& catalog, const jobs::Owner& self,
                            CatalogWriter& writer) {
-  remove_outdated(catalog, writer);
+  // Nodes with the archived names may yet join a restored cluster, and need their positions.
+  if (!catalog::are_links_paused(catalog)) remove_outdated(catalog, writer);
   for (Running& running : running_) {
-    if (running.position.follow(*writer.catalog())) start(running);
+    if (running.position.follow(*writer.catalog()) || !running.shovel) start(running, catalog);
     running.position.save(writer);
     const auto* noted = catalog.parameters().find({"", catalog::internal_component, running.key});
     const jobs::Claim before = jobs::Claim::read(noted != nullptr ? noted->value : "");
-    const jobs::Claim now{self, false, static_status_of(running.shovel.value())};
+    const jobs::Claim now{self, false, status_of(running)};
     const bool has_same_state =
         before.owner == self &&
         json_util::text_at(before.status, "state") == json_util::text_at(now.status, "state");

@@ -3,6 +3,7 @@
 // NodeJobs; lives on its reactor.
 #pragma once
 
+#include <boost/json/object.hpp>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,7 +20,8 @@ namespace warren {
 
 class StaticShovels {
  public:
-  // Starts the shovels. REQUIRES: check_static_shovels() accepts the settings.
+  // Starts the shovels, or leaves that to report() while links are paused.
+  // REQUIRES: check_static_shovels() accepts the settings.
   StaticShovels(runtime::Reactor& reactor, const config::Settings& settings,
                 const catalog::Snapshot& catalog, shovel::Shovel::LocalBroker local);
 
@@ -34,11 +36,12 @@ class StaticShovels {
     shovel::Identity identity;
     shovel::Definition definition;
     StoredPosition position;
-    std::optional<shovel::Shovel> shovel{};
+    std::optional<shovel::Shovel> shovel{};  // empty while it is paused
     BootTime reported{0};
   };
 
-  void start(Running& running);
+  static boost::json::object status_of(const Running& running);
+  void start(Running& running, const catalog::Snapshot& catalog);
   void remove_outdated(const catalog::Snapshot& catalog, CatalogWriter& writer);
 
   runtime::Reactor& reactor_;
