@@ -78,6 +78,9 @@ warren_test(screenshots SCRIPT web/screenshots.py ${CMAKE_BINARY_DIR}/screenshot
 
 warren_long_forms(large-nodes cluster/large_nodes)
 
+warren_long_forms(archive cluster/archive/s3_long.py cluster/archive/losses_long.py
+  cluster/archive/targets_long.py)
+
 warren_long_forms(streams interop/stream_protocol/leader_kills_long.py
   interop/kafka/kafka_move_long.py interop/kafka/kafka_move_older_long.py
   interop/kafka/kafka_move_flink_long.py

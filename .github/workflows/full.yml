@@ -16,9 +16,9 @@ jobs:
       matrix:
         shard: [quick, codecs, simulation, analysis, suites, upgrades, variants, seeds, clients,
                 kafka-clients, migration, applications, soak, timing-cluster, timing-clients, faults,
-                partitions, members, disks, overload, scale, streams, large-nodes, operations,
-                non-root, image, devcontainer, containers, packages, package-libraries, asan-units,
-                asan-nodes, fuzz, tsan, gcc, no-unity, test-includes]
+                partitions, members, disks, overload, scale, streams, large-nodes, archive,
+                operations, non-root, image, devcontainer, containers, packages, package-libraries,
+                asan-units, asan-nodes, fuzz, tsan, gcc, no-unity, test-includes]
     runs-on: ${{ vars.FULL_TESTS_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 180
     steps:

@@ -33,7 +33,7 @@ class Node:
         self.common = []  # settings for every start
         self.settings, self.process = (), None
 
-    def start(self, *settings, server=SERVER):
+    def start(self, *settings, server=SERVER, arguments=()):
         """Without settings: those of the last start."""
         self.settings = settings or self.settings
         config = self.data.with_suffix(".conf")
@@ -45,7 +45,7 @@ class Node:
             "vm_memory_high_watermark.absolute = 4G" if SANITIZED else "",
             self.secret, "test.placement = true", *self.common, *self.settings]))
         with self.data.with_suffix(".log").open("a") as log:
-            self.process = subprocess.Popen([*self.within, server, "--config", config],
+            self.process = subprocess.Popen([*self.within, server, "--config", config, *arguments],
                                             stdout=log, stderr=log)
         return self
 
@@ -142,10 +142,10 @@ class Node:
 
 
 class Fleet:
-    def __init__(self, folder, network=None):
+    def __init__(self, folder, network=None, size=6):
         base_port = reserve_ports()
         weakref.finalize(self, release_ports, base_port)
-        self.nodes = [Node(folder, number, base_port, network) for number in range(1, 7)]
+        self.nodes = [Node(folder, number + 1, base_port, network) for number in range(size)]
         tls = tls_switch.node_settings(CTL, folder / "tls",
                                        {node.name.partition("@")[2] for node in self.nodes})
         for node in self.nodes:

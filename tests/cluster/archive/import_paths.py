@@ -1,0 +1,1 @@
+../../support/import_paths.py

@@ -1,0 +1,230 @@
+"""The archive continues through outages and changes of its cluster, and says when it has not."""
+
+import pathlib
+import time
+from collections.abc import Iterable
+
+import archiving
+import injected_bug
+import pytest
+from archiving import REFUSED, api, await_moment, await_status, files_in, restore, status, time_text
+from catching_up import groups, lead
+from figures import metrics
+from fleet import Fleet
+from injected_bug import BUGGY, publish
+from remedies import following
+from warren_cluster import wait_until
+
+GAP_S = 5
+
+
+def test_an_outage_of_the_folder_is_reported_and_leaves_no_gap(
+        fleet: Fleet, folder: pathlib.Path) -> None:
+    def change() -> None:
+        await_status(one, bool, changing=True)
+
+    mount = folder.with_name("mount")
+    mount.symlink_to(folder)
+    nodes = one, two, _ = fleet.start(3)
+    one.fill(1)
+    archiving.start(one, f"file:{mount}/orders")
+    mount.unlink()
+    with (following(api(two), "archive_failing", traffic=change),
+          following(api(two), "archive_behind", traffic=change)):
+        publish(one, "q1", "3")
+        found = await_status(two, lambda found: found["state"] == "behind", changing=True)
+        assert str(mount) in found["problem"] and found["lag_ms"] >= GAP_S * 1000
+        assert str(mount) in two.ctl("archive_status")
+        page = metrics(two)
+        assert page.sum("warren_archive_failing") == 1
+        assert page.sum("warren_archive_state", state="behind") == 1
+        assert page.sum("warren_archive_lag_seconds") >= GAP_S
+        during_ms = archiving.now_ms()
+        await_status(one, lambda now: now["lag_ms"] > found["lag_ms"] + 1000, changing=True)
+        publish(one, "q1", "4")
+        mount.symlink_to(folder)
+    await_moment(two)
+    found = await_status(two, lambda found: found["state"] == "current" and not found["problem"])
+    assert found["gaps"] == [] and metrics(two).sum("warren_archive_failing") == 0
+    archiving.lose(nodes)
+    restore(one, f"file:{mount}/orders", during_ms)
+    assert one.bodies("q1") == "0123"
+
+
+def test_a_group_without_a_quorum_leaves_a_gap(fleet: Fleet, url: str) -> None:
+    nodes = fleet.start(3, "warren.replicas = 1")
+    nodes[0].fill()
+    archiving.start(nodes[0], url)
+    one, spare = nodes[0], fleet.nodes[3]
+    own = next(f"q{number}" for number, row in groups(one).items()
+               if number and row["leader"] == one.name)
+    nodes[2].kill()
+    wait_until(lambda: groups(one)[0]["leader"] in (one.name, nodes[1].name), what="a leader")
+    publish(one, own, "3")
+    found = await_status(one, lambda found: found["state"] == "behind" and found["problem"]
+                         and found["lag_ms"] > (GAP_S + 1) * 1000, changing=True)
+    assert "group" in found["problem"]
+    nodes[2].start().ready()
+    [gap] = await_status(one, lambda found: found["gaps"], changing=True)["gaps"]
+    assert gap["from_ms"] == found["newest_ms"] and gap["to_ms"] - gap["from_ms"] > GAP_S * 1000
+    ends = [time_text(gap[end]) for end in ("from_ms", "to_ms")]
+    assert metrics(one).sum("warren_archive_gaps") == 1
+    assert "archive_gap" in [row["kind"] for row in api(one).get("warren/problems")]
+    inside_ms = (gap["from_ms"] + gap["to_ms"]) // 2
+    for text in (one.ctl("archive_status"), one.ctl("verify_archive"),
+                 one.ctl("verify_archive", "--until", time_text(inside_ms), code=REFUSED),
+                 archiving.refusal(archiving.begin_restore(spare, url, inside_ms))):
+        assert all(end in text for end in ends), text
+    assert restore(spare, url, gap["from_ms"]) == gap["from_ms"] and spare.bodies(own) == "012"
+    restore(spare.wipe(), url)
+    assert spare.bodies(own) == "0123" and f"gap from {ends[0]} to {ends[1]}" in spare.log()
+
+
+def test_pruning_leaves_the_kept_moments_and_other_files(
+        fleet: Fleet, url: str, folder: pathlib.Path) -> None:
+    source, node = fleet.nodes[:2]
+    source.start().ready().fill(1)
+    first_ms = archiving.start(source, url, "--keep", "10s")
+    source.fill(1)
+    await_moment(source)
+    early = [path for path in folder.glob("*/*/**/[!.]*") if path.is_file()]
+    strangers = {folder / "README", folder / "timelines/notes.txt",
+                 *(path.with_name(f"{path.name}.copy") for path in early),
+                 *(path.with_name("notes.txt") for path in early)}
+    for path in strangers:
+        path.write_text("not Warren's")
+    moments = {}
+
+    def kinds(paths: Iterable[pathlib.Path]) -> set[str]:
+        return {path.relative_to(folder).parts[1] for path in paths}
+
+    def are_early_objects_pruned() -> bool:
+        publish(source, "q1", "x")
+        moments[await_moment(source)] = "012012" + "x" * (len(moments) + 1)
+        left = [path for path in early if path.exists()]
+        return kinds(set(early) - set(left)) >= {"log", "states"} and "records" not in kinds(left)
+
+    wait_until(are_early_objects_pruned, 120, 0.5, "the first objects to be pruned")
+    found = status(source)
+    source.ctl("stop_archive")
+    kept_from_ms = archiving.now_ms() - 10_000
+    assert first_ms < found["oldest_ms"] <= kept_from_ms
+    assert all(path.read_text() == "not Warren's" for path in strangers)
+    source.ctl("verify_archive", "--until", time_text(first_ms), url, code=REFUSED)
+    kept = [ms for ms in moments if ms >= kept_from_ms]
+    for ms in kept:
+        assert source.rows("verify_archive", "--until", time_text(ms), url)["moment_ms"] == ms
+    restore(node, url, kept[0])
+    assert node.bodies("q1") == moments[kept[0]]
+
+
+def test_a_folder_that_the_nodes_do_not_share_is_refused(
+        fleet: Fleet, tmp_path: pathlib.Path) -> None:
+    for node, name in zip(fleet.nodes, ("shared", "shared", "own"), strict=False):
+        (tmp_path / name / "archive").mkdir(parents=True, exist_ok=True)
+        node.within = ["env", f"--chdir={tmp_path / name}"]
+    one, _, three = fleet.start(3)
+    told = one.ctl("start_archive", "file:/proc/self/cwd/archive", code=REFUSED)
+    assert "share" in told and (three.name in told or one.name in told)
+    assert status(one)["state"] == "off"
+    archiving.start(one, f"file:{tmp_path}/shared/archive")
+
+
+@pytest.mark.parametrize(("reactors", "restored_reactors"), [
+    (4, 1), pytest.param(1, 4, marks=pytest.mark.slow)])
+def test_it_continues_through_an_added_node_and_a_lost_leader(
+        fleet: Fleet, url: str, reactors: int, restored_reactors: int) -> None:
+    for node in fleet.nodes:
+        node.reactors = reactors
+    nodes, added, spare = fleet.start(3), *fleet.nodes[3:5]
+    nodes[0].fill()
+    archiving.start(nodes[0], url)
+    added.start(f"cluster.join = {nodes[0].address}").ready().at_rest(4)
+    count = max(groups(added))
+    added.fill(count)
+    lead(added, next(f"q{group}" for group in range(1, count + 1)
+                     if added.name in added.queue(f"q{group}")["members"]))
+    await_moment(added)
+    next((node for node in nodes if node.name == groups(added)[0]["leader"]), nodes[0]).kill()
+    added.fill(count)
+    await_moment(added)
+    archiving.lose([*nodes, added])
+    spare.reactors = restored_reactors
+    restore(spare, url)
+    for group in range(1, count + 1):
+        assert spare.bodies(f"q{group}") == "012" * (3 if group <= 8 else 2)
+
+
+def test_it_continues_after_a_forced_recovery(fleet: Fleet, url: str, folder: pathlib.Path) -> None:
+    (one, *lost), spare = fleet.start(3), fleet.nodes[3]
+    one.fill()
+    before_ms = archiving.start(one, url)
+    archiving.lose(lost)
+    one.says("have no majority")
+    one.ctl("force_recovery", "fleet")
+    publish(one.ready(), "q1", "3")
+    await_moment(one)
+    assert len(list(folder.glob("timelines/[!.]*"))) == 2
+    restore(spare, url)
+    assert spare.bodies("q1") == "0123" and spare.bodies("q8") == "012"
+    assert restore(spare.wipe(), url, before_ms) == before_ms and spare.has_all()
+
+
+def test_it_continues_with_a_failed_group_and_after_that_is_given_up(
+        fleet: Fleet, url: str) -> None:
+    [source], node = injected_bug.start(fleet, 1), fleet.nodes[1]
+    healthy_ms = archiving.start(source, url)
+    connection = injected_bug.suspend([source], source)
+    publish(source, "q2", "3")
+    failed_ms = await_moment(source)
+    source.ctl("give_up_group", 1, "fleet")
+    del connection
+    publish(source.kill().start(server=BUGGY).ready(), "q1", "new")
+    await_moment(source)
+    source.kill()
+
+    restore(node, url, server=BUGGY)
+    assert (node.bodies("q1"), node.bodies("q2")) == ("new", "0123")
+    restore(node.wipe(), url, healthy_ms, BUGGY)
+    assert (node.bodies("q1"), node.bodies("q2")) == ("012", "012")
+    archiving.begin_restore(node.wipe(), url, failed_ms, BUGGY)
+    injected_bug.restart_until([node], injected_bug.SUSPENDED)
+    assert node.ready().bodies("q2") == "0123"
+    wait_until(lambda: "group 1 cannot apply its log" in injected_bug.refusal(node, "q1"))
+    node.kill().start().ready()  # the corrected build
+    wait_until(lambda: not injected_bug.refusal(node, "q1"), what="the group's repair")
+    assert node.bodies("q1") == "012inject-bug"
+
+
+def test_a_stopped_archive_stays_and_can_be_started_again(
+        fleet: Fleet, url: str, folder: pathlib.Path) -> None:
+    source, node = fleet.nodes[:2]
+    source.start().ready().fill(1)
+    first_ms = archiving.start(source, url)
+    source.ctl("stop_archive")
+    source.ctl("stop_archive", code=REFUSED)
+    source.kill()
+    before = files_in(folder)
+    publish(source.start().ready(), "q1", "3")
+    time.sleep(0.5)  # five intervals
+    assert status(source)["state"] == "off" and files_in(folder) == before
+    archiving.start(source, url)
+    restore(node, url)
+    assert node.bodies("q1") == "0123"
+    restore(node.wipe(), url, first_ms)
+    assert node.bodies("q1") == "012"
+
+
+def test_only_administrators_change_or_verify_it(fleet: Fleet, url: str) -> None:
+    node = fleet.nodes[0].start().ready()
+    archiving.start(node, url)
+    for tag in "management", "policymaker", "monitoring":
+        api(node).do("PUT", f"users/{tag}", {"password": "secret", "tags": tag})
+        user = api(node, f"{tag}:secret")
+        assert user.ask("GET", "warren/archive").status == (200 if tag == "monitoring" else 401)
+        for method, path in (("PUT", ""), ("DELETE", ""), ("POST", "/verification"),
+                             ("GET", "/verification"), ("DELETE", "/verification"),
+                             ("DELETE", "/paused-links")):
+            body = {"url": url} if method in ("PUT", "POST") else None
+            assert user.ask(method, f"warren/archive{path}", body).status == 401, (tag, path)
+    await_moment(node)
