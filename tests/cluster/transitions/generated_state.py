@@ -36,6 +36,7 @@ class State:
         self.features = [one(self) for one in feature_classes() if self.product in one.products]
         Random(seed).shuffle(self.features)
         self.built = (0.0, 0.0)
+        self.standstill_s = 0.0
         self.open_connections: list[Any] = []
         self.retained_topics: list[str] = []  # RabbitMQ cannot list them for a migration.
 
@@ -57,6 +58,12 @@ class State:
         self.timers_end = time.monotonic() + TIMERS_S
         self.broker.disconnect()
         return self
+
+    def stand_still(self, seconds: float) -> None:
+        """The broker's time has stood still for at most this long, so its timers end later."""
+        self.standstill_s = seconds
+        self.timers_end += seconds
+        self.built = self.built[0], self.built[1] + seconds
 
     def drop_connections(self) -> None:
         """Ends the connections that features have left open, as a crash of their clients would."""

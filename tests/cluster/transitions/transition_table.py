@@ -5,6 +5,7 @@ import dataclasses
 import os
 from collections.abc import Callable
 
+import archiving
 import timing
 from broker_pool import BrokerPool
 from comparison import Loss
@@ -99,6 +100,25 @@ def back_up_and_restore(state: State, _: list[Node], pool: BrokerPool) -> Broker
     return resume_links(target)
 
 
+def start_archive(nodes: list[Node], pool: BrokerPool) -> None:
+    archiving.start(nodes[0], f"file:{pool.folder()}")
+
+
+def restore_archive(state: State, nodes: list[Node], _: BrokerPool) -> Broker:
+    """All nodes lose their disks."""
+    url, moment_ms = archiving.status(nodes[0])["url"], archiving.await_moment(nodes[0])
+    archiving.lose(nodes)
+    archiving.restore(nodes[0], url)
+    state.stand_still((archiving.now_ms() - moment_ms) / 1000)
+    nodes[0].ctl("resume_links")
+    return Broker(nodes[0].port)
+
+
+def archive_and_restore(state: State, nodes: list[Node], pool: BrokerPool) -> Broker:
+    start_archive(nodes, pool)
+    return restore_archive(state, nodes, pool)
+
+
 def prepared_target(pool: BrokerPool) -> Broker:
     target = pool.single()
     target.ctl("enable", "rabbitmq_event_exchange")
@@ -130,6 +150,7 @@ class Transition:
     run: Callable[[State, list[Node], BrokerPool], Broker]
     source: str = WARREN
     nodes: int = 1
+    prepare: Callable[[list[Node], BrokerPool], None] = lambda *_: None  # before the state exists
 
 
 TRANSITIONS = {
@@ -140,6 +161,8 @@ TRANSITIONS = {
     "upgrade": Transition(upgrade, RELEASED, nodes=3),
     "backup": Transition(back_up_and_restore),
     "released_backup": Transition(back_up_and_restore, RELEASED),
+    "archived_log": Transition(restore_archive, nodes=3, prepare=start_archive),
+    "archived_state": Transition(archive_and_restore),
     "export": Transition(export_and_import),
     "move": Transition(move, RABBITMQ),
 }

@@ -83,6 +83,7 @@ def test_clients_see_the_same_after(name: str, seed: int, sources: Sources) -> N
     expected = sources.reference(seed, transition.source)
     with BrokerPool() as pool:
         broker, nodes = sources.start(pool, transition.source, transition.nodes)
+        transition.prepare(nodes, pool)
         state = State(seed, broker).build()
         features = {feature.tag: feature for feature in state.features}
         lost = [tag for tag in features

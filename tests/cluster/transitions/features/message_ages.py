@@ -25,7 +25,7 @@ class MessageAges(Feature):
             is_known = found.get("messages") == 0 or found.get("head_message_timestamp")
             return found if is_known else {}
 
-        least = time.monotonic() - self.confirmed - TOLERANCE_S
+        least = time.monotonic() - self.confirmed - self.state.standstill_s - TOLERANCE_S
         found = wait_until(row, what="the queue's head")
         most = time.monotonic() - self.began + TOLERANCE_S
         age = found["oldest_ready_age_seconds"]

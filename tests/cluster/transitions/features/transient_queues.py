@@ -5,7 +5,8 @@ from feature import MESSAGES, Feature, Observations
 
 
 class TransientQueues(Feature):
-    losses = (Loss(["restart", "failover", "replaced_disk", "upgrade"],
+    losses = (Loss(["restart", "failover", "replaced_disk", "upgrade", "archived_log",
+                    "archived_state"],
                    "develop/queues.md#queues", "A transient queue is lost with its node."),)
 
     def build(self) -> None:
