@@ -1,3 +1,3 @@
 import pytest
 
-pytest.register_assert_rewrite("store_contents")
+pytest.register_assert_rewrite("continuous_archive", "store_contents")
