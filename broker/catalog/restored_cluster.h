@@ -1,6 +1,7 @@
 // The internal parameters of a cluster that was restored from an archive. Pure.
 #pragma once
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <string>
@@ -39,9 +40,12 @@ inline Standstills standstills(const Snapshot& catalog) {
   return all;
 }
 
-// Adds the standstill between two readings of the wall clock.
+// Adds the standstill between two readings of the wall clock. It begins a second late, so that it
+// follows the last entries of the moment, which were stamped while the groups were being held.
 inline PutParameter add_standstill(const Snapshot& catalog, std::uint64_t from_ms,
                                    std::uint64_t to_ms) {
+  constexpr std::uint64_t margin_ms = 1000;
+  from_ms = std::clamp(to_ms, from_ms, from_ms + margin_ms);
   std::string value = "[";
   Stamp at(from_ms);
   const Standstills earlier = standstills(catalog);
