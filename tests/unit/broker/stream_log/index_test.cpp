@@ -137,6 +137,20 @@ void compare_with_model(IndexAndModel& both) {
             later == both.model.end() ? std::nullopt : std::optional(*later));
 }
 
+TEST(LogIndex, TheSearchByArrivalStartsWithinAPageOfItsRow) {
+  constexpr std::ptrdiff_t page_rows = 8;
+  IndexAndModel both(page_rows, 1);
+  for (int i = 0; i < 100; ++i)
+    both.push();
+  for (const Row& row : both.model) {
+    const auto first = std::ranges::lower_bound(both.model, row.arrived, {}, &Row::arrived);
+    const auto start = std::ranges::lower_bound(
+        both.model, both.index.arrival_search_start(row.arrived), {}, &Row::offset);
+    EXPECT_GE(first - start, 0);
+    EXPECT_LT(first - start, page_rows);
+  }
+}
+
 TEST(LogIndex, AgreesWithAPlainListAcrossSnapshotsAndRestarts) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     SCOPED_TRACE(seed);

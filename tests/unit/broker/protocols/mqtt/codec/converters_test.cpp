@@ -61,6 +61,15 @@ TEST_F(MqttConversion, TheExpiryCountsDownUnlessTheExpirationIsRemoved) {
   EXPECT_FALSE(deliver(stored).message_expiry_s.has_value());
 }
 
+TEST_F(MqttConversion, TheExpiryDoesNotCountAStandstill) {
+  Standstills standstills;
+  standstills.add({Stamp(12'000), 86'000});
+  const StoredMessage stored = store({.topic = "a", .message_expiry_s = 9});
+  EXPECT_EQ(
+      outbound.convert(stored, {Version::v5, "x", 99'000, &standstills}).publish.message_expiry_s,
+      6u);
+}
+
 TEST_F(MqttConversion, HeadersAreUniqueButSubscribersGetEveryUserProperty) {
   const std::string list = wire(
       "26 0001 'k' 0001 '2' 26 0002 'CC' 0000 26 0001 'k' 0001 '1' 09 0001 ff"
