@@ -84,6 +84,12 @@ TEST(LinkProblems, TheCommandToResumeIsSafeToPaste) {
       problems_of_links({link_with("paused", "-q")})[0].action.ends_with("-p shop -- -q`."));
 }
 
+TEST(LinkProblems, ALinkThatARestoreHasPausedIsNotBlamedOnItsUpstream) {
+  FederationLink link = link_with("paused");
+  link.reason = "this cluster was restored from an archive";
+  EXPECT_TRUE(problems_of_links({link}).empty());
+}
+
 TEST(LinkProblems, OnlyTheTenWorstUpstreamsAreNamed) {
   std::vector<FederationLink> links{link_with("error", "u9")};
   for (int i = 0; i < 13; ++i)
