@@ -25,6 +25,8 @@
 #include "broker/node/image/image_start.h"
 #include "broker/node/logging/log_setup.h"
 #include "broker/node/node.h"
+#include "broker/node/restore/node_restore.h"
+#include "broker/node/restore/restore_directory.h"
 #include "broker/node/shovels/static_definition.h"
 #include "broker/node/tls_contexts.h"
 #include "broker/runtime/boot_deadline.h"
@@ -53,6 +55,9 @@ std::atomic<bool> stopping{false};
 constexpr std::chrono::milliseconds look_every{250};
 // Long enough for machines that boot together to find each other.
 constexpr std::chrono::seconds max_boot_delay{20};
+
+// How long a restore may take to stop by itself, for example while its bucket is silent.
+constexpr std::chrono::seconds restore_stop_patience{2};
 
 // Signals are taken by one thread, so that nothing runs in a handler.
 std::future<void> watch_signals(const sigset_t& signals) {
@@ -128,6 +133,39 @@ warren::Result<warren::NextAction> run_node(const warren::config::Settings& sett
   return NextAction::retires;
 }
 
+void report_stopped_restore() {
+  warren::runtime::log_warning("stopped before the restore was complete: run it again");
+  warren::runtime::log_flush();
+  tell_service_manager(ServiceState::stopping, "stopped");
+}
+
+// Returns the node's settings. A restore may be ended at any point, because the next one begins
+// again.
+warren::Result<warren::config::Settings> restore(const warren::config::CommandLine& line) {
+  const warren::config::Settings& settings = line.settings;
+  if (line.restore_archive.empty())
+    return warren::check_no_unfinished_restore(settings.data_dir).transform([&] {
+      return settings;
+    });
+  std::optional<warren::runtime::BootDeadline> deadline;
+  if (settings.unattended_start) deadline.emplace(max_boot_delay);
+  const auto on_full_disk = [](const std::string& reason) {
+    report_failed_start(reason);
+    std::_Exit(EXIT_FAILURE);
+  };
+  auto restored = std::async(std::launch::async, [&] {
+    return warren::restore_node(settings,
+                                {line.restore_archive, line.restore_until, stopping, on_full_disk},
+                                warren::restore_source(settings, line.restore_archive));
+  });
+  while (restored.wait_for(look_every) != std::future_status::ready)
+    if (stopping && restored.wait_for(restore_stop_patience) != std::future_status::ready) {
+      report_stopped_restore();
+      std::_Exit(EXIT_SUCCESS);
+    }
+  return restored.get();
+}
+
 // For as long as it lives, the file holds this process's id.
 class PidFile {
  public:
@@ -195,10 +233,15 @@ int run(const warren::config::CommandLine& line) {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   const std::future<void> signalled = watch_signals(signals);
 
+  const auto node_settings = restore(line);
+  if (!node_settings) {
+    stopping ? report_stopped_restore() : report_failed_start(node_settings.error().text);
+    return stopping ? EXIT_SUCCESS : EXIT_FAILURE;
+  }
   warren::Result<warren::NextAction> fate = warren::NextAction::begins_anew;
   while (fate == warren::NextAction::begins_anew) {
     if (stays_removed(settings)) return stop_as_removed();
-    fate = run_node(settings, signalled);
+    fate = run_node(*node_settings, signalled);
   }
   if (!fate) return EXIT_FAILURE;
   warren::runtime::log_info("stopped");

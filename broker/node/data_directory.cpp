@@ -20,6 +20,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr char join_file[] = "join";
+constexpr char restored_file[] = "restored";
 constexpr char vote_file[] = "bootstrap-vote";
 constexpr char secret_file[] = "needs-secret";
 constexpr char tls_file[] = "needs-tls";
@@ -116,6 +117,26 @@ void DataDirectory::end_join() const {
     runtime::log_info("this node is in sync; its old data in {} {}", entry.path().string(),
                       error ? "cannot be deleted: " + error.message() : "is deleted");
   }
+}
+
+bool DataDirectory::has_join_plan() const {
+  std::error_code error;
+  return fs::exists(path_ / join_file, error);
+}
+
+std::string DataDirectory::completed_restore() const {
+  std::string request;
+  std::getline(std::ifstream(path_ / restored_file), request);
+  return request;
+}
+
+Result<void> DataDirectory::set_completed_restore(const std::string& request) const {
+  return request.empty() ? set_mark(restored_file, false) : write(restored_file, request + "\n");
+}
+
+Result<void> DataDirectory::replace_empty_store(const fs::path& by) const {
+  if (make_durable(by) && rename_durably(by, path_ / "store")) return {};
+  return cannot_write(path_ / "store");
 }
 
 std::string DataDirectory::bootstrap_vote() const {

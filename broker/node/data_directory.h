@@ -30,6 +30,13 @@ class DataDirectory {
   Result<std::vector<std::string>> begin_join() const;
   // Call it once the node is in sync. Deletes the plan and the forgotten stores.
   void end_join() const;
+  bool has_join_plan() const;
+
+  // The --restore-archive request that needs no repeating while the node has data, or an empty
+  // string.
+  std::string completed_restore() const;
+  Result<void> set_completed_restore(const std::string& request) const;
+  Result<void> replace_empty_store(const std::filesystem::path& by) const;
 
   // The node's vote for the one that bootstraps the cluster, or an empty string.
   std::string bootstrap_vote() const;
