@@ -116,6 +116,14 @@ Driver::Group* Driver::find(GroupId id) const {
   return group == groups_.end() ? nullptr : group->second.get();
 }
 
+void Driver::hold_commits(GroupId group) {
+  if (Raft* raft = touch(group)) raft->hold_commits();
+}
+
+void Driver::release_commits(GroupId group) {
+  if (Raft* raft = touch(group)) raft->release_commits();
+}
+
 Raft* Driver::touch(GroupId id) {
   Group* group = find(id);
   if (group == nullptr) return nullptr;

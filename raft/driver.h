@@ -74,6 +74,9 @@ class Driver {
   // Answered by StateMachine::on_read_ready(context), unless refused here.
   ReadOutcome read_index(GroupId group, std::uint64_t context);
   TransferOutcome transfer(GroupId group, MemberId to);
+  // As in Raft.
+  void hold_commits(GroupId group);
+  void release_commits(GroupId group);
 
   // A snapshot streamed from the leader. begin_restore asks whether it is of use and, if so, holds
   // off appends until the store has durably installed it (restore_snapshot) or failed to

@@ -174,6 +174,7 @@ void Raft::reset_role(Role role, MemberId leader) {
   peers_.clear();
   snapshots_.clear();
   transfer_.reset();
+  commit_limit_.reset();
   latency_ = QuorumLatency(config_);
   campaign_in_.reset();
   lease_lost_ = false;

@@ -77,6 +77,10 @@ class Raft {
   TransferOutcome transfer_leadership(MemberId to);
   // Starts a pre-vote after some ticks of jitter, as if the leader had been silent for long enough.
   void campaign_soon();
+  // Until release_commits() or the end of its leadership, a leader commits nothing beyond the
+  // present end of its log. It still appends, replicates and syncs.
+  void hold_commits();
+  void release_commits();
   bool begin_restore(const SnapshotMeta& meta);
   void restore(const SnapshotMeta& meta);
   void cancel_restore() { restoring_ = false; }
@@ -205,6 +209,7 @@ class Raft {
   std::map<MemberId, bool> votes_;      // of this campaign
   std::optional<Transfer> transfer_;    // leader only
   QuorumLatency latency_{config_};      // leader only
+  std::optional<Index> commit_limit_;   // leader only; see hold_commits()
 
   std::uint32_t elapsed_ticks_ = 0;  // since the leader was heard; leader: in this quorum check
   struct {

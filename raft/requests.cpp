@@ -39,6 +39,14 @@ ProposeResult Raft::propose_configuration(const Configuration& configuration) {
   return {ProposeOutcome::proposed, log_.last(), hard_.term, self_};
 }
 
+void Raft::hold_commits() {
+  if (role_ == Role::leader) commit_limit_ = log_.last();
+}
+
+void Raft::release_commits() {
+  if (std::exchange(commit_limit_, std::nullopt)) advance_commit();
+}
+
 bool Raft::committed_in_own_term() const {
   return log_.term(log_.commit()) == hard_.term;
 }

@@ -24,6 +24,19 @@ TEST_F(RaftTest, TooMuchUncommittedIsFull) {
   EXPECT_EQ(raft.propose(data(1)).outcome, ProposeOutcome::proposed);
 }
 
+TEST_F(RaftTest, AHoldCommitsOnlyWhatWasAppendedBeforeIt) {
+  Raft raft = founded(3);
+  lead(raft);
+  raft.hold_commits();
+  raft.propose(data());
+  take(raft);
+  sync(raft);
+  raft.step(acknowledge(2, Term(2), Index(3)));
+  EXPECT_EQ(raft.status().commit, Index(2));
+  raft.release_commits();
+  EXPECT_EQ(raft.status().commit, Index(3));
+}
+
 TEST_F(RaftTest, AConfigurationWaitsForTheTermsFirstCommitAndForTheOneBefore) {
   Raft raft = founded(3);
   lead(raft);
