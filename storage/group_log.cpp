@@ -458,6 +458,31 @@ void GroupLog::read_entries_async(raft::GroupId id, std::vector<raft::Index> ind
       });
 }
 
+void GroupLog::scan_entries(raft::GroupId id, const std::vector<raft::Index>& indexes,
+                            std::size_t max_bytes, Digest digest) {
+  const Group& group = at(id);
+  std::vector<ReadEntry> found;
+  std::size_t cached_bytes = 0;
+  for (auto index = indexes.begin(); index != indexes.end() && cached_bytes < max_bytes; ++index) {
+    found.push_back({*index, recent(group, *index), {}});
+    if (found.back().entry) cached_bytes += found.back().entry->bytes().size();
+  }
+  pool_.submit([found = std::move(found), id, installed = group.installed, max_bytes,
+                digest = std::move(digest), post = post_](Database& database) mutable {
+    std::size_t count = 0;
+    for (std::size_t bytes = 0; count < found.size() && bytes < max_bytes; ++count) {
+      ReadEntry& read = found[count];
+      if (!read.entry)
+        read = read_record(database, {id, read.index, generation_of(installed, read.index)},
+                           EntryData::lent);
+      if (!read.error.empty()) report_damage(database, {id, read.index, read.error});
+      if (read.entry) bytes += read.entry->bytes().size() + read.lent_data.size();
+    }
+    found.resize(count);
+    post(digest(std::move(found)));
+  });
+}
+
 void GroupLog::rewrite_entry(raft::GroupId id, const raft::Entry& entry,
                              std::function<void()> done) {
   Commit commit;

@@ -87,6 +87,9 @@ class GroupLog final : public raft::LogStore {
   void read_entries_async(raft::GroupId group, std::vector<raft::Index> indexes, Digest digest,
                           EntryData data = EntryData::copied,
                           ReadUrgency urgency = ReadUrgency::awaited);
+  // The same, but it stops after the entry that reaches `max_bytes`. The data may be lent.
+  void scan_entries(raft::GroupId group, const std::vector<raft::Index>& indexes,
+                    std::size_t max_bytes, Digest digest);
   // Replaces the record of a stored entry that is damaged. `done` comes on the reactor when that is
   // durable. REQUIRES: no deletion of it was asked for, and no install is under way.
   void rewrite_entry(raft::GroupId group, const raft::Entry& entry, std::function<void()> done);

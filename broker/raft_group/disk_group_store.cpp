@@ -7,8 +7,26 @@
 
 namespace warren::raft_group {
 namespace {
+
 constexpr std::size_t load_bytes = 4u << 20;  // of a snapshot, at once
-}
+
+class DiskSnapshot final : public StoredSnapshot {
+ public:
+  explicit DiskSnapshot(std::unique_ptr<storage::SnapshotReader> reader)
+      : reader_(std::move(reader)) {}
+
+  const raft::SnapshotMeta& meta() const override { return reader_->meta(); }
+  Result<std::vector<storage::SnapshotPart>> next_parts(std::size_t max_bytes) override {
+    auto parts = reader_->next_parts(max_bytes);
+    if (!reader_->error().empty()) return fail(ReplyCode::internal_error, reader_->error());
+    return parts;
+  }
+
+ private:
+  const std::unique_ptr<storage::SnapshotReader> reader_;
+};
+
+}  // namespace
 
 DiskGroupStore::DiskGroupStore(storage::Database& database, storage::Committer& committer,
                                storage::ReadPool& pool, storage::Post post,
@@ -121,16 +139,21 @@ PartReader DiskGroupStore::part_reader(raft::GroupId group) {
   };
 }
 
+std::unique_ptr<StoredSnapshot> DiskGroupStore::open_snapshot(raft::GroupId group) {
+  auto reader = storage::SnapshotReader::open(database_, group);
+  return reader ? std::make_unique<DiskSnapshot>(std::move(reader)) : nullptr;
+}
+
 Result<void> DiskGroupStore::load_snapshot(
     raft::GroupId group,
     const std::function<Result<void>(const std::string&, const std::string&)>& visit) {
-  auto reader = storage::SnapshotReader::open(database_, group);
+  const auto reader = open_snapshot(group);
   if (!reader) return fail(ReplyCode::internal_error, "the group has no snapshot");
   for (;;) {
-    auto parts = reader->next_parts(load_bytes);
-    if (!reader->error().empty()) return fail(ReplyCode::internal_error, reader->error());
-    if (parts.empty()) return {};
-    for (const storage::SnapshotPart& part : parts)
+    const auto parts = reader->next_parts(load_bytes);
+    if (!parts) return std::unexpected(parts.error());
+    if (parts->empty()) return {};
+    for (const storage::SnapshotPart& part : *parts)
       if (auto done = visit(part.key, part.octets); !done) return done;
   }
 }

@@ -49,6 +49,10 @@ class DiskGroupStore final : public GroupStore {
   // `reader` is called again for each of them, by release_reads().
   void read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
                     EntryReader reader) override;
+  void scan_entries(raft::GroupId group, const std::vector<raft::Index>& indexes,
+                    std::size_t max_bytes, EntryReader reader) override {
+    log_.scan_entries(group, indexes, max_bytes, std::move(reader));
+  }
   void run_in_background(raft::GroupId group, BackgroundJob job) override;
   bool is_short_of_space() const override { return is_short_of_space_.load(); }
   void set_short_of_space(bool is_short) { is_short_of_space_ = is_short; }  // any thread
@@ -61,6 +65,7 @@ class DiskGroupStore final : public GroupStore {
   Result<void> load_snapshot(
       raft::GroupId group,
       const std::function<Result<void>(const std::string&, const std::string&)>& visit) override;
+  std::unique_ptr<StoredSnapshot> open_snapshot(raft::GroupId group) override;
   std::set<std::string> part_keys(raft::GroupId group) override {
     return storage::snapshot_part_keys(database_, group);
   }

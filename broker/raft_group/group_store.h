@@ -17,6 +17,7 @@
 #include "broker/raft_group/group_time.h"
 #include "raft/ports.h"
 #include "storage/read_pool.h"
+#include "storage/snapshot_store.h"
 
 namespace warren::raft_group {
 
@@ -36,6 +37,15 @@ struct StagedEntries {
   raft::Index through;
   std::optional<std::uint64_t> cluster_id;  // the sender's; 0.5.0 names none
   std::uint64_t bytes = 0;
+};
+
+// A durable snapshot as of one moment. It keeps disk space until it is destroyed. Any one thread.
+class StoredSnapshot {
+ public:
+  virtual ~StoredSnapshot() = default;
+  virtual const raft::SnapshotMeta& meta() const = 0;
+  // The next parts in the order of their keys; none after the last. An error: damaged.
+  virtual Result<std::vector<storage::SnapshotPart>> next_parts(std::size_t max_bytes) = 0;
 };
 
 class GroupStore {
@@ -59,6 +69,12 @@ class GroupStore {
   // The entries' data may be lent: see storage::ReadEntry.
   virtual void read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
                             EntryReader reader) = 0;
+  // Reads these entries in order, at least one, and stops after the one that reaches `max_bytes`.
+  // Unlike read_entries(), it calls `reader` once, and passes absent and damaged entries too.
+  virtual void scan_entries(raft::GroupId group, const std::vector<raft::Index>& indexes,
+                            std::size_t /*max_bytes*/, EntryReader reader) {
+    read_entries(group, indexes, std::move(reader));
+  }
   // For long work that no client waits for.
   virtual void run_in_background(raft::GroupId group, BackgroundJob job) {
     read_entries(group, {}, [job = std::move(job)](const auto&) { return job(); });
@@ -78,6 +94,8 @@ class GroupStore {
   virtual Result<void> load_snapshot(
       raft::GroupId group,
       const std::function<Result<void>(const std::string&, const std::string&)>& visit) = 0;
+  // Returns null if the group has no durable snapshot.
+  virtual std::unique_ptr<StoredSnapshot> open_snapshot(raft::GroupId) { return nullptr; }
   // The keys of the durable snapshot, even if its parts are damaged.
   virtual std::set<std::string> part_keys(raft::GroupId) { return {}; }
   // Returns null if this store cannot read single parts.

@@ -81,6 +81,7 @@ raft::Index KeptLog::plan(const LogReaders& readers, const Limits& limits) {
                                                              : raft::Index();
   if (!readers.leads && !limits.is_idle && checkpoints_.size() > 1)
     unwanted = checkpoints_.rbegin()[1].snapshot;
+  unwanted = std::min(unwanted, readers.archived.value_or(unwanted));
   const auto oldest = std::ranges::find_if(checkpoints_, [&](const Checkpoint& one) {
     return newest.log_bytes - one.log_bytes <= limits.short_log;
   });
@@ -92,6 +93,10 @@ raft::Index KeptLog::plan(const LogReaders& readers, const Limits& limits) {
     if (limits.long_log || is_finishing(member)) need_for(member, limits.long_log.value_or(0));
   if (!readers.leads && needed_by_leader_ && limits.long_log)
     need(*needed_by_leader_, *limits.long_log);
+  // Every replica hears of the archive itself, so needed_from() leaves it out.
+  if (const auto bytes = readers.archived ? bytes_after(*readers.archived) : std::nullopt;
+      bytes && limits.long_log && *bytes <= std::max(*limits.long_log, limits.archive_log))
+    unwanted = std::min(unwanted, *readers.archived);
   dropped_ = std::max(dropped_, std::min(unwanted, needed_.value_or(unwanted)));
   if (!readers.leads) unheard_ = dropped_;
   while (checkpoints_.size() > 2 && checkpoints_[1].snapshot <= dropped_)

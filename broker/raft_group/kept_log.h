@@ -19,6 +19,7 @@ struct LogReaders {
   bool leads = false;
   std::vector<raft::MemberProgress> followers;
   std::size_t groups = 1;  // how many groups share SnapshotConfig::retain_bytes_in_all
+  std::optional<raft::Index> archived{};  // the last entry in the archive, if there is an archive
 };
 
 class KeptLog {
@@ -28,6 +29,8 @@ class KeptLog {
     // Bytes, for a member that the log is known to reach. Nothing while the node has no room.
     std::optional<std::uint64_t> long_log;
     bool is_idle = false;  // a follower then keeps no log of its own accord
+    // Bytes for the archive, if they are more than `long_log`, and the node has room.
+    std::uint64_t archive_log = 0;
   };
 
   // `log_bytes` counts the bytes of all entries that this process has applied up to the snapshot.

@@ -91,6 +91,10 @@ void Snapshots::on_entry(const raft::Entry& entry) {
   if (!replica_.names(EntryIndex(entry.index.value))) unreferenced_.by_state.add(entry.index.value);
 }
 
+void Snapshots::on_archived(std::optional<raft::Index> archived) {
+  last_.log_is_due |= std::exchange(archived_, archived) != archived;
+}
+
 void Snapshots::tick(const raft::Status& status, BootTime now) {
   sweep();
   delete_below_log();
@@ -99,7 +103,8 @@ void Snapshots::tick(const raft::Status& status, BootTime now) {
   if (last_.log_is_due && now - std::max(last_.at, compacted_at_) >= config_.follower_patience) {
     compacted_at_ = now;
     compact(log_bytes_since() <= quiet_log_bytes);
-    last_.log_is_due = kept_.needed_from() != raft::Index();
+    last_.log_is_due =
+        kept_.needed_from() != raft::Index() || archived_.value_or(last_.index) < last_.index;
   }
   if (!status.configuration_committed) return;
   // A rewrite request may predate this replica, which may not have applied anything yet.
@@ -178,10 +183,12 @@ void Snapshots::on_durable() {
 }
 
 void Snapshots::compact(bool is_idle) {
-  const LogReaders readers = readers_();
+  LogReaders readers = readers_();
+  readers.archived = archived_;
   KeptLog::Limits limits{
       .short_log = std::min(config_.retain_bytes, config_.retain_bytes_in_all / readers.groups),
       .is_idle = is_idle};
+  limits.archive_log = config_.archive_factor * limits.short_log;
   if (!store_.is_short_of_space() && unreferenced_.by_durable.size() < most_kept_settled_runs)
     limits.long_log =
         std::max(limits.short_log, config_.retain_bytes_per_message * replica_.stored_messages());

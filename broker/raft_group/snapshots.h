@@ -29,6 +29,8 @@ struct SnapshotConfig {
   // For a member that the log still reaches, it is this much for each stored message if that is
   // more. Sending and loading a snapshot takes about as long as replaying so much log.
   std::uint64_t retain_bytes_per_message = 32;
+  // The archive may lag this many times as far as a slow follower before it loses the log.
+  std::uint64_t archive_factor = 16;
   std::size_t entries_at_once = 16384;  // that are listed or deleted in one turn
   // This long after a snapshot, reachable followers are assumed to have all entries that it covers.
   Milliseconds follower_patience{5000};
@@ -71,6 +73,8 @@ class Snapshots {
   KeptLog& kept_log() { return kept_; }
   const KeptLog& kept_log() const { return kept_; }
   void on_leader_needs(raft::Index from) { last_.log_is_due |= kept_.on_leader_needs(from); }
+  // The log after this entry is kept for the archive. Nothing: there is no archive.
+  void on_archived(std::optional<raft::Index> archived);
 
  private:
   bool is_due(BootTime now) const;
@@ -105,6 +109,7 @@ class Snapshots {
     IndexRanges by_state, by_written, by_durable;
   } unreferenced_;
   KeptLog kept_;
+  std::optional<raft::Index> archived_;
   BootTime compacted_at_{};  // when the log was last compacted without a snapshot
   struct {
     raft::Index done, end;

@@ -23,7 +23,7 @@ class KeptLogTest : public testing::Test {
     return plan();
   }
   std::uint64_t plan() {
-    LogReaders readers{.leads = leads};
+    LogReaders readers{.leads = leads, .archived = archived};
     if (leads) readers.followers = {follower};
     return kept.plan(readers, limits).previous().value;
   }
@@ -32,6 +32,7 @@ class KeptLogTest : public testing::Test {
   KeptLog::Limits limits{.short_log = 200, .long_log = 1000};
   raft::MemberProgress follower{.member = {2, 2, 1}, .voter = true, .match = Index(150)};
   bool leads = true;
+  std::optional<Index> archived;
   std::uint64_t snapshot = 0;
 };
 
@@ -51,6 +52,18 @@ TEST_F(KeptLogTest, IsReleasedAsTheMemberCatchesUp) {
   follower.match = Index(1010);
   EXPECT_EQ(plan(), 1000u);
   EXPECT_EQ(kept.needed_from(), Index());
+}
+
+TEST_F(KeptLogTest, StaysForTheArchiveOnAFollowerTooWithinItsLimit) {
+  leads = false;
+  archived = Index(150);
+  limits.archive_log = 2000;
+  EXPECT_EQ(grow_to(2100), 150u);
+  EXPECT_EQ(grow_to(2200), 2000u);
+  archived = Index(2150);
+  EXPECT_EQ(grow_to(3000), 2150u);
+  limits.long_log.reset();
+  EXPECT_EQ(plan(), 2800u) << "the node has no room";
 }
 
 TEST_F(KeptLogTest, IsShortWhileTheNodeHasNoRoom) {
