@@ -4,6 +4,8 @@ find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(CLI11 REQUIRED)
+find_package(CURL REQUIRED)
+find_package(pugixml REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET cjose)
@@ -49,8 +51,11 @@ warren_library(json DIR ${b}/json DEPS amqp_codec auth Boost::json)
 warren_library(config DIR ${b}/config DEPS base)
 warren_library(tls DIR ${b}/tls DEPS runtime config OpenSSL::SSL)
 warren_library(net DIR ${b}/net DEPS amqp_codec runtime config tls)
+warren_library(http_client DIR ${b}/http_client DEPS base tls CURL::libcurl)
+warren_library(bucket DIR ${b}/bucket
+  DEPS config runtime http_client checksum Boost::url absl::strings pugixml::pugixml OpenSSL::Crypto)
 warren_library(auth_backends DIR ${b}/auth_backends
-  DEPS auth net json Boost::url PkgConfig::CJOSE PkgConfig::LDAP)
+  DEPS auth net json http_client Boost::url PkgConfig::CJOSE PkgConfig::LDAP)
 warren_library(metrics DIR ${b}/metrics DEPS base)
 warren_library(history DIR ${b}/history DEPS metrics)
 warren_library(inspect DIR ${b}/inspect EXCLUDE /inspect/node/ DEPS catalog json metrics)
@@ -62,6 +67,7 @@ warren_library(peers DIR ${b}/peers
   DEPS raft storage queue session runtime tls proto absl::synchronization OpenSSL::Crypto)
 warren_library(cluster DIR ${b}/cluster
   DEPS queue_group catalog_group peers runtime inspect)
+warren_library(archive DIR ${b}/archive DEPS cluster json)
 # Its back end alone needs the headers of cluster.
 warren_library(service DIR ${b}/service SPLIT backend DEPS auth cluster metrics records)
 warren_library(amqp091 DIR ${b}/protocols/amqp091
@@ -95,7 +101,8 @@ warren_library(http DIR ${b}/protocols/http
 # must not be left for last. The store's options are separate, because tests open the store on a disk
 # that loses power.
 warren_library(node DIR ${b}/node ${b}/inspect/node EXCLUDE /store_options.cpp$
-  DEPS amqp091 amqp10 mqtt stomp stream_protocol kafka auth_backends history http prometheus shovel)
+  DEPS amqp091 amqp10 mqtt stomp stream_protocol kafka auth_backends history http prometheus shovel
+       archive bucket)
 # As an ordinary dependency, its generated source would delay this unit.
 target_link_libraries(node INTERFACE version)
 warren_library(migration DIR ${b}/migration

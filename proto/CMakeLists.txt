@@ -7,7 +7,7 @@ else()
   set(grpc_plugin $<TARGET_FILE:gRPC::grpc_cpp_plugin>)
 endif()
 
-set(files command raft cluster rollback logs failures links leader_views)
+set(files command raft cluster rollback logs failures links leader_views archive archiving)
 set(generated)
 foreach(file ${files})
   set(out ${CMAKE_BINARY_DIR}/proto/${file})

@@ -37,7 +37,8 @@ endforeach()
 foreach(folder base amqp_codec routing queue session selector catalog runtime auth config metrics net
                tls json inspect raft_group queue_group catalog_group peers cluster service protocols/amqp091
                protocols/http protocols/prometheus amqp_client stream_client shovel migration node auth_backends
-               amqp10_codec protocols/amqp10 failover_test history stream_log records jobs federation)
+               amqp10_codec protocols/amqp10 failover_test history bucket stream_log records jobs federation http_client
+               archive)
   cmake_path(GET folder FILENAME name)
   warren_unit_test(${name} DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/${folder} DEPS ${name})
 endforeach()

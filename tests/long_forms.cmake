@@ -107,4 +107,6 @@ warren_long_forms(containers cluster/containers/replacement_long.py manual/insta
 # Their cases for Kubernetes use the cluster that kubectl points at, so they are manual checks.
 warren_test(kafka_containers PYTEST cluster/containers/kafka_containers_long.py -k "not kubernetes"
   SHARDS containers)
+warren_test(archive_containers PYTEST cluster/containers/archive_containers_long.py
+  -k "not kubernetes" SHARDS containers)
 warren_test(failover_page PYTEST manual/failover_page_long.py -k "not kubernetes" SHARDS containers)

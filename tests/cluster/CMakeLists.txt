@@ -51,7 +51,7 @@ warren_test(cluster_away SCRIPT away.py TIMED ${one_at_a_time})
 warren_test(cluster_resize SCRIPT members/resize.py TIMED ${one_at_a_time})
 
 # These need no container engine. They build the same decoder.
-foreach(name manifests helm kafka_deploy)
+foreach(name manifests helm kafka_deploy archive_deploy)
   warren_test(cluster_containers_${name} PYTEST containers/${name}_test.py
     PROPERTIES RESOURCE_LOCK manifest_decoder COST 100)
 endforeach()

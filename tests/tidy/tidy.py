@@ -57,7 +57,8 @@ LIBRARIES = (
     (r"google/protobuf/", "protobuf"), (r"absl/container/btree_", "btree"),
     (r"absl/strings/escaping\.h", "base64"), (r"(grpc(pp)?|absl)/", "grpc"),
     (r"cjose/", "cjose"), (r"(open)?ldap\.h", "ldap"), (r"re2/", "re2"),
-    (r"sanitizer/", None),
+    (r"pugixml\.hpp", "pugixml"),
+    (r"curl/", "curl"), (r"sanitizer/", None),
     (r"(sys|netinet|arpa|linux)/|(unistd|pthread|fcntl|signal|time|netdb|poll)\.h", "posix"),
     (r"[a-z_0-9]+(\.h)?$", None),
 )

@@ -1,0 +1,262 @@
+#include "broker/archive/writer/coordinator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/archive/format/objects.h"
+#include "broker/archive/writer/claims.h"
+#include "broker/catalog/failed_groups.h"
+#include "broker/cluster/lane/lanes.h"
+#include "broker/runtime/log.h"
+
+namespace warren::archive {
+
+namespace {
+
+constexpr Milliseconds spoilt_cut_delay{200}, failure_delay{1000};
+constexpr Milliseconds shortest_prune_period{2000}, longest_prune_period = std::chrono::hours(6);
+constexpr Milliseconds first_prune_delay{60'000};
+
+std::uint64_t saturating_difference(std::uint64_t from, std::uint64_t taken) {
+  return from - std::min(from, taken);
+}
+
+std::vector<std::uint64_t> positions_of(const Leaders& leaders) {
+  std::vector<std::uint64_t> positions;
+  for (const Leader& leader : leaders)
+    positions.push_back(leader.index);
+  return positions;
+}
+
+std::size_t group_count(const catalog::Snapshot& catalog) {
+  std::size_t count = 0;
+  catalog.for_each_group([&count](const auto&) { ++count; });
+  return count;
+}
+
+Milliseconds prune_period(const Setting& setting) {
+  return std::clamp(setting.keep / 24, shortest_prune_period, longest_prune_period);
+}
+
+}  // namespace
+
+Coordinator::Coordinator(Parts parts, Setting setting)
+    : with_(std::move(parts)),
+      name_(with_.timeline.name()),
+      setting_(std::move(setting)),
+      cuts_(with_.config, with_.around.lanes.of(catalog_group_id).reactor(), with_.around.wire),
+      inbox_(with_.around.lanes.of(catalog_group_id).reactor()),
+      timer_(inbox_.reactor()) {
+  tick();
+}
+
+std::uint64_t Coordinator::stamp() const {
+  const Stamp wall(inbox_.reactor().wall_ms());
+  const auto* group = with_.around.lanes.of(catalog_group_id).groups().find(catalog_group_id);
+  return group->own_wall_offset({.boot = now(), .wall = wall}).to_group(wall).value;
+}
+
+// This object may outlive its term for a moment.
+void Coordinator::confirm_lead(const Done<void>& done) {
+  raft_group::GroupSet& groups = with_.around.lanes.of(catalog_group_id).wake().groups();
+  groups.confirm_lead(catalog_group_id, inbox_.to([this, &groups, done](bool leads) {
+    if (leads && groups.status(catalog_group_id)->term.value == with_.last_number >> counter_bits)
+      return done({});
+    done(fail(ReplyCode::internal_error, "the metadata leader has no quorum"));
+  }));
+}
+
+void Coordinator::tick() {
+  timer_.start(setting_.interval, [this] { tick(); });
+  if (work_.claim.begin(now())) check_claim();
+  if (work_.cut.begin(now())) survey();
+  if (!progress_ || !is_claimed_) return;
+  jobs_->allow_retries();
+  advance();
+  if (progress_->has_news() && now() - work_.recorded_at >= 2 * setting_.interval) write_record();
+  if (work_.prune.begin(now())) prune();
+}
+
+void Coordinator::check_claim() {
+  const auto on_checked = [this](const Result<void>& claimed) {
+    problems_.note("claim", claimed, now());
+    is_claimed_ = claimed.has_value();
+    if (claimed && !progress_) return load("");
+    work_.claim.end(now() + (claimed ? with_.config.claim_period : failure_delay));
+  };
+  if (!bucket_) {
+    const auto opened = with_.around.open_bucket(setting_.url);
+    if (!opened) return on_checked(std::unexpected(opened.error()));
+    bucket_.emplace(inbox_.reactor(), *opened);
+  }
+  renew_claim(*bucket_, with_.timeline, with_.around.node_status.catalog()->layout().former_ids,
+              on_checked);
+}
+
+// A damaged record is ignored, because the one before it is a valid start too.
+void Coordinator::load(std::string after) {
+  const auto newest = std::make_shared<std::optional<RecordName>>();
+  const auto visit = [this, newest](const std::string& name) {
+    *newest = RecordName::parse(name_, name);
+    return *newest ? BucketClient::Verdict::stop : BucketClient::Verdict::keep;
+  };
+  const auto on_failure = [this](const Error& error) {
+    problems_.note("claim", std::unexpected(error), now());
+    work_.claim.end(now() + failure_delay);
+  };
+  bucket_->walk(records_prefix(name_), std::move(after), visit, [=, this](const auto& listed) {
+    if (!listed) return on_failure(listed.error());
+    if (!*newest) return on_loaded(0, {});
+    const RecordName found = **newest;
+    bucket_->get(found.in(name_), [=, this](const Result<std::string>& bytes) {
+      if (!bytes) return on_failure(bytes.error());
+      auto record = decode_record(found.in(name_), *bytes);
+      if (record) return on_loaded(found.number, *std::move(record));
+      runtime::log_warning("{}", record.error().text);
+      load(found.in(name_));
+    });
+  });
+}
+
+void Coordinator::on_loaded(Number number, proto::ArchiveRecord record) {
+  // Unless a successor has written it, that record is from a future that this cluster has lost.
+  if (number > with_.last_number)
+    return confirm_lead([this](const Result<void>& leads) {
+      work_.claim.end(now() + failure_delay);
+      if (leads) halt();
+    });
+  work_.claim.end(now() + with_.config.claim_period);
+  proto::ArchiveSummary& summary = *record.mutable_summary();
+  if (with_.heard.newest_time() == summary.newest_time())
+    summary.set_unchanged_until(std::max(summary.unchanged_until(), with_.heard.unchanged_until()));
+  progress_.emplace(with_.config, std::move(record));
+  jobs_.emplace(JobScheduler::Parts{with_.around, setting_, name_, *progress_, problems_,
+                                    with_.last_number, [this] { advance(); }});
+  tick();
+}
+
+void Coordinator::halt() {
+  const auto catalog = with_.around.node_status.catalog();
+  auto stored = setting_of(*catalog);
+  is_claimed_ = false;
+  work_.claim.due_at = now() + with_.config.claim_period;
+  if (!stored || stored->started_ms != setting_.started_ms || !stored->halted.empty()) return;
+  stored->halted =
+      "the archive has changes that this cluster lacks, so the cluster's disks were restored or "
+      "cloned. If this is the only such cluster, run 'warrenctl start_archive' again; the earlier "
+      "moments are kept. A clone needs another URL";
+  runtime::log_error("the archive is halted: {}", stored->halted);
+  with_.around.define(change_setting(*catalog, *stored), [](const auto&) {});
+}
+
+proto::ArchiveSurveyRequest Coordinator::news() {
+  proto::ArchiveSurveyRequest request;
+  request.set_number(++with_.last_number);
+  request.set_started_ms(setting_.started_ms);
+  *request.mutable_summary() = progress_ ? progress_->summary() : with_.heard;
+  if (progress_) *request.mutable_recorded() = progress_->recorded();
+  if (progress_) request.set_copying_groups(progress_->copying_groups());
+  request.set_lag_ms(
+      saturating_difference(inbox_.reactor().wall_ms(),
+                            std::max(request.summary().unchanged_until(), setting_.started_ms)));
+  request.set_problem(problems_.shown(now()));
+  const bool was_failing = !std::exchange(logged_problem_, request.problem()).empty();
+  if (!was_failing && !request.problem().empty())
+    runtime::log_warning("the archive is failing: {}", request.problem());
+  if (was_failing && request.problem().empty()) runtime::log_info("the archive works again");
+  return request;
+}
+
+void Coordinator::survey() {
+  const std::uint64_t time_ms = inbox_.reactor().wall_ms();
+  const auto on_surveyed = [this, time_ms](const Result<Leaders>& leaders) {
+    if (!leaders) return on_cut(time_ms, leaders);
+    if (!progress_) return work_.cut.end(now());
+    if (positions_of(*leaders) != progress_->newest_cut().positions) return cut(*leaders);
+    progress_->on_unchanged(time_ms);
+    if (now() - work_.cut_at >= with_.config.idle_cut_period) return cut(*leaders);
+    problems_.note("cut", {}, now());
+    work_.cut.end(now());
+  };
+  cuts_.survey(news(), group_count(*with_.around.node_status.catalog()), on_surveyed);
+}
+
+void Coordinator::cut(const Leaders& surveyed) {
+  proto::ReleaseCommitsRequest request;
+  request.set_number(++with_.last_number);
+  *request.mutable_recorded() = progress_->recorded();
+  cuts_.cut(request, surveyed,
+            std::bind_front(&Coordinator::on_cut, this, inbox_.reactor().wall_ms()));
+}
+
+// This node has applied the catalog's position, because it has confirmed it as its leader. A group
+// that the catalog has gained meanwhile may have existed at the cut.
+void Coordinator::on_cut(std::uint64_t time_ms, const Result<Leaders>& leaders) {
+  work_.cut.end(now());
+  problems_.note("cut", leaders.transform([](const auto&) {}), now());
+  if (!leaders && leaders.error().code == CutTaker::diverged) return halt();
+  if (!leaders && leaders.error().code == CutTaker::too_slow)
+    timer_.start(std::min(spoilt_cut_delay, setting_.interval), [this] { tick(); });
+  const auto catalog = with_.around.node_status.catalog();
+  if (!leaders || leaders->front().term != with_.last_number >> counter_bits ||
+      leaders->size() != group_count(*catalog))
+    return;
+  Cut taken{time_ms, positions_of(*leaders), {}, stamp()};
+  for (GroupId group(0); group.value < leaders->size(); ++group)
+    taken.failed.push_back(catalog::has_failure_mark(catalog->parameters(), group));
+  work_.cut_at = now();
+  progress_->add_cut(taken);
+  jobs_->set_leaders(*leaders);
+  advance();
+}
+
+void Coordinator::advance() {
+  if (!is_claimed_) return;
+  jobs_->start_jobs();
+  if (progress_->has_moments()) write_record();
+}
+
+void Coordinator::write_record() {
+  if (!work_.record.begin(now())) return;
+  const auto record =
+      std::make_shared<proto::ArchiveRecord>(progress_->begin_record(setting_.gap_time()));
+  const auto catalog = with_.around.node_status.catalog();
+  record->set_level(catalog->level().value);
+  record->set_cluster_name(catalog->cluster_name());
+  record->set_open_number(jobs_->open_number());
+  const std::uint64_t first_ms = record->moments().empty() ? 0 : record->moments(0).time();
+  const std::string name = RecordName{++with_.last_number, first_ms, stamp()}.in(name_);
+  const auto on_written = [this, record](const Result<void>& written) {
+    problems_.note("record", written, now());
+    work_.record.end(written ? now() : now() + failure_delay);
+    if (!written) return progress_->on_record_failed();
+    progress_->on_recorded(*record);
+    work_.recorded_at = now();
+    if (work_.prune.due_at == never)
+      work_.prune.due_at = now() + std::min(first_prune_delay, prune_period(setting_));
+    cuts_.survey(news(), 0, [](const auto&) {});
+    advance();
+  };
+  bucket_->put(name, Payload(record->SerializeAsString()).seal(name), on_written);
+}
+
+void Coordinator::prune() {
+  const auto keep = static_cast<std::uint64_t>(setting_.keep.count());
+  const auto on_pruned = [this](const Result<void>& pruned) {
+    problems_.note("prune", pruned.transform_error([](Error error) {
+      error.text = "old objects cannot be deleted: " + error.text;
+      return error;
+    }),
+                   now());
+    const Milliseconds period = prune_period(setting_);
+    work_.prune.end(now() + (pruned ? period : std::min(period, first_prune_delay)));
+    pruner_.reset();
+  };
+  pruner_.emplace(inbox_.reactor(), bucket_->bucket(),
+                  Pruner::Order{name_, saturating_difference(inbox_.reactor().wall_ms(), keep),
+                                saturating_difference(stamp(), keep),
+                                std::bind_front(&Coordinator::confirm_lead, this),
+                                std::bind_front(&Progress::on_pruned, &*progress_), on_pruned});
+}
+
+}  // namespace warren::archive

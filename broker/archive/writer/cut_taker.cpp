@@ -1,0 +1,105 @@
+#include "broker/archive/writer/cut_taker.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <atomic>
+#include <memory>
+#include <set>
+#include <utility>
+
+namespace warren::archive {
+
+namespace {
+
+constexpr Milliseconds survey_time_limit{1000}, release_time_limit{6000};
+
+void add_leaders(Leaders& leaders, NodeId node, const Positions& positions) {
+  for (const proto::GroupPosition& one : positions)
+    if (one.group() < leaders.size() && one.term() > leaders[one.group()].term)
+      leaders[one.group()] = {node, one.term(), one.index()};
+}
+
+Result<Leaders> if_complete(const Leaders& leaders) {
+  const auto missing = std::ranges::find(leaders, NodeId(), &Leader::node);
+  if (missing == leaders.end()) return leaders;
+  return fail(ReplyCode::internal_error,
+              fmt::format("group {} has no leader with a quorum, so no moment can be archived. Run "
+                          "'warrenctl diagnose'",
+                          missing - leaders.begin()));
+}
+
+}  // namespace
+
+struct CutTaker::Round {
+  std::set<NodeId> nodes;
+  std::atomic<std::size_t> unheld{0};  // any thread
+  std::atomic<bool> has_expired{false};
+  std::size_t unreleased = 0;
+  bool has_diverged = false;
+  Leaders confirmed;
+};
+
+// A node that leads nothing is not waited for.
+void CutTaker::survey(const proto::ArchiveSurveyRequest& request, std::size_t groups,
+                      Done<Leaders> done) {
+  struct Survey {
+    Leaders leaders;
+    std::size_t unanswered;
+    Done<Leaders> done;
+  };
+  const std::vector<NodeId> nodes = wire_.responsive_nodes();
+  const auto survey = std::make_shared<Survey>(Leaders(groups), nodes.size(), std::move(done));
+  for (const NodeId node : nodes) {
+    const auto on_reply = [survey, node](const std::optional<proto::ArchiveSurveyReply>& reply) {
+      if (reply) add_leaders(survey->leaders, node, reply->led());
+      const Result<Leaders> leaders = if_complete(survey->leaders);
+      if ((--survey->unanswered == 0 || leaders) && survey->done)
+        std::exchange(survey->done, nullptr)(leaders);
+    };
+    wire_.ask<SurveyQuery>(node, request, survey_time_limit, inbox_.to(on_reply));
+  }
+}
+
+// The instant of the cut is when the last hold is acknowledged. The release is sent from the thread
+// that learns of it, because waiting for a busy reactor would lengthen the pause.
+void CutTaker::cut(const proto::ReleaseCommitsRequest& request, const Leaders& surveyed,
+                   const Done<Leaders>& done) {
+  const auto round = std::make_shared<Round>();
+  for (const Leader& leader : surveyed)
+    round->nodes.insert(leader.node);
+  round->unheld = round->unreleased = round->nodes.size();
+  round->confirmed.resize(surveyed.size());
+  const auto on_reply =
+      inbox_.to([this, round, done](NodeId node, std::optional<proto::ReleaseCommitsReply> reply) {
+        if (reply) add_leaders(round->confirmed, node, reply->confirmed());
+        if (reply && reply->has_expired()) round->has_expired = true;
+        round->has_diverged |= reply && reply->has_diverged();
+        if (--round->unreleased == 0) on_released(*round, done);
+      });
+  const auto on_held = [&wire = wire_, round, request, on_reply](const auto& reply) {
+    if (!reply) round->has_expired = true;
+    if (--round->unheld != 0) return;
+    for (const NodeId node : round->nodes)
+      wire.ask<ReleaseQuery>(node, request, release_time_limit,
+                             [node, on_reply](auto released) { on_reply(node, released); });
+  };
+  proto::HoldCommitsRequest hold;
+  hold.set_number(request.number());
+  hold.set_limit_ms(static_cast<std::uint32_t>(hold_limit_.count()));
+  for (const NodeId node : round->nodes)
+    wire_.ask<HoldQuery>(node, hold, hold_limit_, on_held);
+}
+
+void CutTaker::on_released(const Round& round, const Done<Leaders>& done) {
+  // The limit falls slowly, so that a slow network spoils few cuts.
+  hold_limit_ = std::clamp(round.has_expired ? 2 * hold_limit_ : hold_limit_ * 31 / 32,
+                           config_.shortest_hold, config_.longest_hold);
+  if (round.has_diverged) return done(fail(diverged, "the cluster's history is not the archive's"));
+  if (!round.has_expired) return done(if_complete(round.confirmed));
+  done(fail(too_slow, fmt::format("the nodes do not answer within {} ms, so no moment can be "
+                                  "archived. Check their load and the network",
+                                  hold_limit_.count())));
+}
+
+}  // namespace warren::archive

@@ -1,0 +1,51 @@
+// CutTaker: finds a position in every group such that all of them held at one instant. Owned by the
+// Coordinator, on the catalog's reactor. docs/internals/decisions/0074-the-archive.md.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "broker/archive/config.h"
+#include "broker/archive/format/names.h"
+#include "broker/archive/writer/inbox.h"
+#include "broker/archive/writer/queries.h"
+#include "broker/base/done.h"
+#include "broker/peers/wire.h"
+
+namespace warren::archive {
+
+struct Leader {
+  NodeId node;
+  std::uint64_t term = 0;
+  std::uint64_t index = 0;  // the end of its log
+};
+using Leaders = std::vector<Leader>;  // by group
+
+class CutTaker {
+ public:
+  // The errors of cut() for a hold that was too short, and for a history that the archive
+  // contradicts.
+  static constexpr ReplyCode too_slow = ReplyCode::resource_error;
+  static constexpr ReplyCode diverged = ReplyCode::not_allowed;
+
+  CutTaker(const Config& config, runtime::Scheduler& reactor, peers::Wire& wire)
+      : config_(config), wire_(wire), hold_limit_(config.shortest_hold), inbox_(reactor) {}
+
+  // Finds the leaders of the first `groups` groups, and pauses nobody.
+  void survey(const proto::ArchiveSurveyRequest& request, std::size_t groups, Done<Leaders> done);
+  // Returns the same groups at an instant after this call.
+  void cut(const proto::ReleaseCommitsRequest& request, const Leaders& surveyed,
+           const Done<Leaders>& done);
+
+ private:
+  struct Round;
+  void on_released(const Round& round, const Done<Leaders>& done);
+
+  const Config& config_;
+  peers::Wire& wire_;
+  Milliseconds hold_limit_;
+  Inbox inbox_;
+};
+
+}  // namespace warren::archive
