@@ -113,5 +113,6 @@ warren_precompile(queue_group EXTENDS queue DEPENDS proto_sources
     corpus_replica_entries corpus_replica_snapshots corpus_replica_catalog corpus_replica_streams
     raft_group catalog_group kafka_groups unit_kafka_groups)
 warren_precompile(cluster EXTENDS queue_group HEADERS broker/cluster/lane/lanes.h
-  TARGETS cluster archive node unit_archive unit_cluster unit_service unit_inspect ${simulation_targets})
+  TARGETS cluster archive node unit_archive unit_cluster unit_service unit_inspect
+    ${simulation_targets})
 warren_use_precompiled(cluster service ${CMAKE_BINARY_DIR}/broker/unity/broker.service.backend.cpp)

@@ -67,6 +67,12 @@ Result<void> RestoredCatalog::recover(const NewNode& node, std::uint64_t now_ms)
   move_to({node.name, {}, node.disk, node.address}, ids.last(2), Stamp(now_ms));
   if (catalog()->parameters().find({"", catalog::internal_component, catalog::archive_parameter}))
     run(catalog::DeleteParameter{"", catalog::internal_component, catalog::archive_parameter});
+  // A node that joins under an archived name must not send clients to the archived address.
+  const auto moved = catalog();
+  for (const catalog::ParameterInfo* one : moved->parameters().all())
+    if (one->component == catalog::internal_component &&
+        one->name.starts_with(catalog::advertised_prefix))
+      run(catalog::DeleteParameter{"", one->component, one->name});
   return result_.transform_error([](Error error) {
     error.text = "the archived definitions cannot be restored: " + error.text;
     return error;
