@@ -98,6 +98,7 @@ void Cluster::make_store(NodeId node) {
   SimStore* store = &machines_[node].stores.emplace_back();
   store->on_append = [this](raft::GroupId group, const raft::Entry& entry, raft::Term previous) {
     checkers.on_append(GroupId(group.value), entry, previous);
+    if (committed_logs) committed_logs->on_append(GroupId(group.value), entry);
   };
   store->on_remove = [this](raft::GroupId group, raft::MemberId member) {
     members.on_deleted(GroupId(group.value), member);

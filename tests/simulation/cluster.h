@@ -11,6 +11,9 @@
 #include <string>
 #include <vector>
 
+#include "broker/archive/config.h"
+#include "tests/simulation/archive/committed_logs.h"
+#include "tests/simulation/archive/sim_bucket.h"
 #include "tests/simulation/catch_up/catch_up_checker.h"
 #include "tests/simulation/checkers/contents_cache.h"
 #include "tests/simulation/checkers/member_checker.h"
@@ -96,6 +99,10 @@ class Cluster {
   Users* users = nullptr;
   MoveChecker* moves = nullptr;   // set in a run that moves queues
   service::BackendConfig config;  // of every node
+  // If set, each process has an archiver.
+  std::function<Result<std::shared_ptr<bucket::Bucket>>(SimBucket::Sender)> open_bucket;
+  archive::Config archive_config;
+  std::optional<CommittedLogs> committed_logs;  // set in a run with an archive
   struct Handout {
     GroupId group;
     CheckoutId checkout;

@@ -37,6 +37,7 @@ constexpr Feature feature_table[] = {
     {"failing_replicas", &Plan::fails_replicas, "replica fails"},
     {"kafka_transactions", &Plan::kafka_transactions, "Kafka transaction committed"},
     {"consumer_groups", &Plan::consumer_groups, "partition handed over"},
+    {"archive", &Plan::archives, "archive restored"},
 };
 
 }  // namespace

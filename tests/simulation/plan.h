@@ -40,6 +40,10 @@ enum class Scenario : std::uint8_t {
   forgotten_leader,
   consumer_failover,
   recovery_during_transfer,
+  // These need Plan::archives.
+  long_bucket_outage,
+  deposed_leader,
+  hanging_upload,
 };
 
 // See FailoverDrills.
@@ -84,6 +88,7 @@ struct Plan {
   bool mqtt_devices = false;
   bool mqtt_subscribers = false;
   bool transient_queues = false;  // see TransientQueues
+  bool archives = false;          // see ArchiveOperator
 
   Milliseconds warm_up{1500};
   // Packets are lost and delayed from the start until the storm ends. 0: no storm, and no such

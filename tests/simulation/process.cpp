@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "broker/archive/archiver.h"
 #include "broker/cluster/lane/needed_entries.h"
 #include "broker/cluster/membership/registration.h"
 #include "tests/simulation/cluster.h"
@@ -68,6 +69,7 @@ Process::Process(Cluster& cluster, NodeId node, Machine& machine)
     contexts_.push_back(std::make_shared<Context>(
         Context::Ports{reactors_[i], client_groups_.back(), backend_.definitions(i)}, common));
   }
+  if (cluster.open_bucket) make_archiver();
   open();
   backend_.load([this](std::size_t lane) { return machine_.stores[lane].stored(); },
                 [this](const Result<void>& loaded) {
@@ -78,7 +80,19 @@ Process::Process(Cluster& cluster, NodeId node, Machine& machine)
                   backend_.start([this](const Error& why) {
                     cluster_.world.violation("refused: " + why.text);
                   });
+                  if (archiver_) archiver_->start();
                 });
+}
+
+void Process::make_archiver() {
+  const SimBucket::Sender sender{node(), machine_.clock, alive_};
+  service::Definitions& of_catalog = definitions(lanes().index_of(catalog_group_id));
+  archiver_ = std::make_unique<archive::Archiver>(
+      cluster_.archive_config,
+      archive::Surroundings{
+          lanes(), wire_, standing_,
+          [this, sender](const std::string&) { return cluster_.open_bucket(sender); },
+          std::bind_front(&service::Definitions::define, &of_catalog)});
 }
 
 // The members' destructors may still use a store, but nothing completes for a crashed process.

@@ -21,6 +21,10 @@
 #include "tests/simulation/sim_wal.h"
 #include "tests/simulation/sim_wire.h"
 
+namespace warren::archive {
+class Archiver;
+}
+
 namespace warren::simulation {
 
 // What outlives a node's processes.
@@ -71,6 +75,7 @@ class Process final : private cluster::LevelStore {
   void keep(std::shared_ptr<void> object) { kept_.push_back(std::move(object)); }
 
   cluster::Lanes& lanes() { return backend_.lanes(); }
+  archive::Archiver& archiver() { return *archiver_; }  // REQUIRES: Cluster::open_bucket
   peers::Wire& wire() { return wire_; }
   peers::Receiver& receiver() { return guard_; }
   bool suspects_rollback() const { return standing_.rolled_back; }
@@ -88,6 +93,7 @@ class Process final : private cluster::LevelStore {
 
   std::vector<cluster::Lanes::Place> places(NodeId node);
   service::BackendConfig config(NodeId node);
+  void make_archiver();
   void on_incarnation_ended();
 
   catalog::Level marked() const override { return catalog::newest_level; }
@@ -110,6 +116,8 @@ class Process final : private cluster::LevelStore {
   std::vector<std::shared_ptr<service::ReactorContext>> contexts_;
   std::map<std::uint64_t, std::unique_ptr<Sink>> sinks_;  // the first is never closed
   std::vector<std::shared_ptr<void>> kept_;
+  std::unique_ptr<archive::Archiver> archiver_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // ends before the archiver does
 };
 
 }  // namespace warren::simulation

@@ -514,6 +514,43 @@ Profiles consumer_group_profiles() {
        {"static consumer restarted without a rebalance", "stable consumers lose their leader"}}};
 }
 
+Profiles archive_profiles() {
+  using enum Fault;
+  const Plan loaded{.nodes = 3,
+                    .groups = 3,
+                    .queues = {QueueKind::plain, QueueKind::stream, QueueKind::fills},
+                    .publishers = 3,
+                    .archives = true,
+                    .warm_up = 3s};
+  Plan stormy = loaded, slow = loaded, outage = loaded, hanging = loaded, failing = loaded;
+  stormy.storm = 12s;
+  stormy.faults = {crash, crash, isolate, hand_over, hand_over, slow_link, stall_disk, fill_disk};
+  slow.storm = 8s;
+  slow.faults = {slow_link};
+  outage.groups = 1;
+  outage.scenario = Scenario::long_bucket_outage;
+  hanging.scenario = Scenario::hanging_upload;
+  failing.groups = failing.publishers = 1;
+  failing.storm = 10s;
+  failing.fails_replicas = failing.gives_up_group = true;
+  Plan deposed = quiet_plan(Scenario::deposed_leader);
+  deposed.groups = 1;
+  deposed.archives = true;
+  return {{"archive",
+           stormy,
+           {"archive restored", "restore from a base", "restore from a sparse log",
+            "restore with trimmed entries", "restore after pruning", "older timeline pruned",
+            "restored node serves", "restored node delivers a confirmed message", "bucket outage",
+            "failed put takes effect", "put takes effect after a crash",
+            "record arrives after a later one", "moments written after a delay",
+            "archive continues with a new coordinator"}},
+          {"archive_on_slow_links", slow, {"entry appended while a cut begins"}},
+          {"archive_in_an_outage", outage, {"long bucket outage", "gap in the archive"}},
+          {"archive_with_a_deposed_leader", deposed, {"hold beside a deposed leader"}},
+          {"archive_with_hanging_reads", hanging, {"upload's reads hang"}},
+          {"archive_with_a_failed_group", failing, {"restore with a failed group"}}};
+}
+
 Profiles drill_profiles() {
   const auto drill = [](std::string_view name, Drill which, std::string_view rare_case) {
     Plan plan = quiet_plan(Scenario::none);
@@ -558,7 +595,7 @@ const std::vector<Profile>& profiles() {
           transaction_profiles(), mqtt_profiles(), disk_profiles(), catch_up_profiles(),
           membership_profiles(), move_profiles(), log_profiles(), compaction_profiles(),
           group_profiles(), kafka_transaction_profiles(), consumer_group_profiles(),
-          drill_profiles()})
+          archive_profiles(), drill_profiles()})
       joined.insert(joined.end(), part.begin(), part.end());
     return joined;
   }();

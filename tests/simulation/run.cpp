@@ -6,6 +6,7 @@
 
 #include "broker/protocols/mqtt/state/mqtt_encoding.h"
 #include "broker/runtime/log.h"
+#include "tests/simulation/archive/archive_operator.h"
 #include "tests/simulation/clients/atomic_clients.h"
 #include "tests/simulation/clients/failover_drills.h"
 #include "tests/simulation/clients/idle.h"
@@ -51,6 +52,7 @@ class Run {
     cluster_.streams_have_gaps = !plan.mqtt_subscribers;
     if (plan.retained_messages) workload_.use_retained_messages();
     if (plan.transient_queues) transient_queues_.configure();
+    if (plan.archives) archive_.emplace(cluster_, workload_, plan.scenario);
   }
 
   RunResult go() {
@@ -77,12 +79,14 @@ class Run {
       drain();
     }
     if (!world_.failed()) await_members();
+    if (!world_.failed() && archive_) archive_->check_recovery();
     if (!world_.failed() && plan_.replaces_idle_disk) replace_disk_while_idle();
     if (!world_.failed() && plan_.hangs_reads) hanging_reads_.check_leaders();
     if (!world_.failed() && (plan_.drill || plan_.draws_drill)) drill_failover();
     if (!world_.failed()) last_checks();
     if (!world_.failed() && plan_.stalls_disk) stalled_disk_.run();
     if (!world_.failed() && plan_.gives_up_group) failing_replicas_.give_up();
+    if (!world_.failed() && archive_) archive_->check_recovery();
     world_.report_deferred();
     Tally tally = world_.tally;
     tally["confirmed"] += cluster_.checkers.confirmed();
@@ -194,6 +198,15 @@ class Run {
         break;
       case Scenario::recovery_during_transfer:
         operator_.recover_during_transfer();
+        break;
+      case Scenario::long_bucket_outage:
+        archive_->play_long_outage();
+        break;
+      case Scenario::deposed_leader:
+        archive_->play_deposed_leader();
+        break;
+      case Scenario::hanging_upload:
+        archive_->play_hanging_upload();
         break;
     }
     heal();
@@ -571,6 +584,7 @@ class Run {
   StalledDisk stalled_disk_{cluster_};
   FailingReplicas failing_replicas_{cluster_};
   HangingReads hanging_reads_{cluster_};
+  std::optional<ArchiveOperator> archive_;
 };
 
 }  // namespace

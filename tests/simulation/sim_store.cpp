@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tests/simulation/archive/trimmed_entry.h"
+
 namespace warren::simulation {
 namespace {
 
@@ -15,6 +17,26 @@ void apply_write(GroupDisk& disk, const raft::GroupWrite& write) {
   for (const raft::Entry& entry : write.entries)
     disk.entries[entry.index] = entry;
 }
+
+class CopiedSnapshot final : public raft_group::StoredSnapshot {
+ public:
+  explicit CopiedSnapshot(const GroupDisk& disk) : meta_(*disk.snapshot), parts_(disk.parts) {}
+
+  const raft::SnapshotMeta& meta() const override { return meta_; }
+  Result<std::vector<storage::SnapshotPart>> next_parts(std::size_t max_bytes) override {
+    std::vector<storage::SnapshotPart> parts;
+    for (std::size_t bytes = 0; !parts_.empty() && (parts.empty() || bytes < max_bytes);) {
+      auto part = parts_.extract(parts_.begin());
+      bytes += part.key().size() + part.mapped().size();
+      parts.push_back({std::move(part.key()), std::move(part.mapped())});
+    }
+    return parts;
+  }
+
+ private:
+  const raft::SnapshotMeta meta_;
+  std::map<std::string, std::string> parts_;
+};
 
 }  // namespace
 
@@ -141,6 +163,32 @@ void SimStore::read_entries(raft::GroupId group, std::vector<raft::Index> indexe
   });
 }
 
+// Every command below a queue group's log counts as trimmed, and every other entry is lent.
+storage::ReadEntry SimStore::scan_entry(raft::GroupId group, raft::Index index) const {
+  const auto disk = visible_.find(group);
+  if (disk == visible_.end() || !disk->second.entries.contains(index)) return {index};
+  raft::Entry entry = disk->second.entries.at(index);
+  const auto synced = durable_.find(group);
+  if (group.value != catalog_group_id.value && entry.kind == raft::EntryKind::command &&
+      synced != durable_.end() && index < synced->second.first)
+    entry = trimmed_for(synced->second.snapshot->index, entry);
+  if (index.value % 2 == 0 || !entry.data) return {index, entry};
+  const auto lender = std::exchange(entry.data, nullptr);
+  return {.index = index, .entry = entry, .lender = lender, .lent_data = *lender};
+}
+
+void SimStore::scan_entries(raft::GroupId group, const std::vector<raft::Index>& indexes,
+                            std::size_t max_bytes, raft_group::EntryReader reader) {
+  read_later([this, group, indexes, max_bytes, reader = std::move(reader)] {
+    std::vector<storage::ReadEntry> read;
+    for (std::size_t bytes = 0; read.size() < indexes.size() && bytes < max_bytes;) {
+      const storage::ReadEntry& one = read.emplace_back(scan_entry(group, indexes[read.size()]));
+      if (one.entry) bytes += one.entry->bytes().size() + one.lent_data.size();
+    }
+    reader(std::move(read))();
+  });
+}
+
 bool SimStore::prefetch(raft::GroupId group, raft::Index first) {
   const GroupDisk& disk = visible_[group];
   if (first < disk.first || !disk.entries.contains(first.next(cached_entries))) return true;
@@ -195,6 +243,12 @@ Result<void> SimStore::load_snapshot(
   for (const auto& [key, octets] : visible_[group].parts)
     if (auto done = visit(key, octets); !done) return done;
   return {};
+}
+
+std::unique_ptr<raft_group::StoredSnapshot> SimStore::open_snapshot(raft::GroupId group) {
+  const auto disk = durable_.find(group);
+  if (disk == durable_.end() || !disk->second.snapshot) return nullptr;
+  return std::make_unique<CopiedSnapshot>(disk->second);
 }
 
 PartReader SimStore::part_reader(raft::GroupId group) {

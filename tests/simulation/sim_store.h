@@ -95,6 +95,11 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
                       const std::vector<raft_group::EntryRange>& ranges) override;
   void read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
                     raft_group::EntryReader reader) override;
+  void scan_entries(raft::GroupId group, const std::vector<raft::Index>& indexes,
+                    std::size_t max_bytes, raft_group::EntryReader reader) override;
+  void run_in_background(raft::GroupId, raft_group::BackgroundJob job) override {
+    read_later([job = std::move(job)] { job()(); });
+  }
   // A real node probes its disk, so it notices the hang even if it has nothing to read.
   BootTime read_age() const override { return read_age_ ? read_age_() : BootTime(); }
   void write_snapshot(raft::GroupId group, const raft::SnapshotMeta& meta,
@@ -103,6 +108,7 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
   Result<void> load_snapshot(
       raft::GroupId group,
       const std::function<Result<void>(const std::string&, const std::string&)>& visit) override;
+  std::unique_ptr<raft_group::StoredSnapshot> open_snapshot(raft::GroupId group) override;
   std::set<std::string> part_keys(raft::GroupId group) override;
   PartReader part_reader(raft::GroupId group) override;
   bool is_short_of_space() const override { return lacks_space(); }
@@ -121,6 +127,7 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
                                    std::uint64_t max_bytes) override;
   std::optional<raft::Term> term(raft::GroupId group, raft::Index index) override;
   bool prefetch(raft::GroupId group, raft::Index first) override;
+  storage::ReadEntry scan_entry(raft::GroupId group, raft::Index index) const;
   void read_later(std::function<void()> job);
   void reopen();
   void enqueue(std::function<void(Disk&)> apply, std::function<void()> done, bool snapshot = false);

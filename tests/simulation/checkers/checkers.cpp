@@ -172,6 +172,7 @@ void Checkers::check_length(const queue::QueueRecord& record) {
 void Checkers::on_confirm(const Key& key, QueueId queue) {
   if (kinds_[queue] == history_kind) return histories.on_confirm(queue, key);
   confirmed_.insert({key, queue});
+  if (after_confirm) after_confirm(key, queue);
 }
 
 void Checkers::check_redelivered(const Place& place, const queue::Delivery& delivery) {

@@ -80,6 +80,7 @@ class Checkers {
   // Is to come, or to go, in its time, whatever becomes of the nodes.
   Timed timed;
   void on_confirm(const Key& key, QueueId queue);
+  std::function<void(const Key&, QueueId)> after_confirm;  // may be empty
   void on_delivery(GroupId group, const queue::Delivery& delivery);
   // Put on its way by a leader, whether or not it arrives; at that replicated time.
   void on_handout(GroupId group, const queue::Delivery& delivery, Stamp now);

@@ -60,8 +60,15 @@ void Watcher::on_loaded() {
   }
 }
 
+void Watcher::note_commit(GroupId group, raft::Index commit) {
+  if (!cluster_.committed_logs) return;
+  cluster_.committed_logs->on_commit(group, commit,
+                                     process_.store(group).visible().at(raft_id(group)));
+}
+
 // A follower does not decode the contents, and the checkers want them.
 void Watcher::on_entry(GroupId group, const raft::Entry& entry) {
+  note_commit(group, entry.index);
   if (!cluster_.checks_entries) return;
   const GroupDisk& disk = process_.store(group).visible().at(raft_id(group));
   cluster_.checkers.on_entry(process_.node(), group, entry, disk.hard_state.term);
@@ -113,6 +120,7 @@ std::optional<RetryChecker::LedGroup> Watcher::led(GroupId group) const {
 
 // A message counts as handed out when the leader sends it, because it may arrive much later.
 void Watcher::on_sent(GroupId group, const session::ToClient& message) {
+  if (!cluster_.checks_entries) return;
   // The other checkers cannot follow a message from group to group.
   const auto is_moving = [&](const queue::Delivery& delivery) {
     if (cluster_.moves == nullptr || !cluster_.moves->follows(delivery.queue)) return false;
@@ -185,6 +193,7 @@ void Watcher::check_leader(GroupId group, Seen& seen) {
   if (status->diverged || (doubts && !cluster_.machine(process_.node()).lost_writes))
     world.violation(fmt::format("node {} distrusts its log of group {}", process_.node(), group));
   if (!status->is_leader) return;
+  note_commit(group, status->commit);  // a suspended replica applies nothing
   if (std::exchange(seen.led_term, status->term) != status->term) {
     ++world.tally["leader"];
     count_inherited_work(group);

@@ -37,6 +37,7 @@ class Watcher final : public queue_group::Observer {
   };
 
   std::optional<RetryChecker::LedGroup> led(GroupId group) const;
+  void note_commit(GroupId group, raft::Index commit);
   void count_inherited_work(GroupId group);
   bool is_being_removed() const;
   void check_leader(GroupId group, Seen& seen);
