@@ -2,7 +2,8 @@
 
 A Machine runs a command as a page prints it. Its own folder stands for /etc/warren, /var/lib/warren
 and /backup, and its ports for the host names. `systemctl`, `service` and `apt` are imitated: they
-start and stop the node as the packages' service does. Everything else runs in a shell.
+start and stop the node as the packages' service does. A `warren-server` that restores an archive
+keeps running as the machine's node. Everything else runs in a shell.
 """
 
 import contextlib
@@ -17,7 +18,7 @@ import weakref
 import pika
 import released
 from port_blocks import release_ports, reserve_ports
-from warren_cluster import BUILD, CTL, SANITIZED
+from warren_cluster import BUILD, CTL, SANITIZED, wait_until
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 SERVER = BUILD / "broker" / "warren-server"
@@ -54,12 +55,21 @@ class Machine:
             "vm_memory_high_watermark.absolute = 4G" if SANITIZED else "", *settings]))
         return self
 
-    def start(self):
+    def start(self, *arguments):
         if not self.process or self.process.poll() is not None:
+            config = [] if "--config" in arguments else ["--config", self.config]
             with self.log.open("a") as log:
-                self.process = subprocess.Popen([self.server, "--config", self.config],
+                self.process = subprocess.Popen([self.server, *config, *arguments], cwd=self.root,
                                                 stdout=log, stderr=log)
         return self
+
+    def serve(self, arguments):
+        """Returns the exit code, which is 0 if the node serves, and its output until then."""
+        self.log.write_text("")
+        self.start(*shlex.split(self.below_root(arguments)))
+        wait_until(lambda: " serves clients\n" in self.log.read_text()
+                   or self.process.poll() is not None, LIMIT_S, 0.1, "the node to serve")
+        return self.process.poll() or 0, self.log.read_text()
 
     def ready(self):
         self.ctl("await_startup")
@@ -108,6 +118,8 @@ class Machine:
         if command in imitations:
             imitations[command]()
             return 0, ""
+        if "--restore-archive" in command:
+            return self.serve(command.partition("warren-server ")[2])
         assert not re.search(r"\b(systemctl|service|apt|kubectl|docker|scp|groupadd)\b", command), (
             f"'{command}' would act on the real machine: imitate it, or skip it with a reason")
         return self.shell(command, typed, watch)

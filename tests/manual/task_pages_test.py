@@ -6,6 +6,7 @@ To cover another page, write its steps (see steps.py), and add the page to a seq
 import concurrent.futures
 import shutil
 
+import archive_pages
 import backup_page
 import federation_page
 import migrate_pages
@@ -21,7 +22,7 @@ from packages import need
 from steps import DOCS, Run, Skip, check, paired
 
 PAGES = migrate_pages.PAGES | production_pages.PAGES | monitor_pages.PAGES | operate_pages.PAGES
-PAGES |= backup_page.PAGES | three_nodes_page.PAGES | federation_page.PAGES
+PAGES |= backup_page.PAGES | three_nodes_page.PAGES | federation_page.PAGES | archive_pages.PAGES
 
 # The pages of a sequence share their machines: each begins where the previous one ended. The
 # longest sequences come first.
@@ -29,6 +30,7 @@ SEQUENCES = {
     "migrate": [*migrate_pages.PAGES],
     "set-up-and-monitor": [page for page in (*production_pages.PAGES, *monitor_pages.PAGES)
                            if page != "production/network.md"],
+    "archive": [*archive_pages.PAGES],
     "network": ["production/network.md"],
     "backup": [*backup_page.PAGES],
     "three-nodes": [*three_nodes_page.PAGES],
@@ -63,6 +65,7 @@ COVERED_ELSEWHERE = {
     "install/source.md": ["manual/install_pages_long.py"],
     "install/helm.md": ["manual/helm_page_long.py"],
     "operate/helm.md": ["manual/helm_page_long.py"],
+    "operate/archive-helm.md": ["cluster/containers/archive_containers_long.py"],
     "install/kubernetes.md": ["manual/kubernetes_pages_long.py"],
     "install/operators.md": ["manual/operators_page_long.py"],
 }
