@@ -15,7 +15,7 @@ struct Gap {
 struct Status {
   enum class State : std::uint8_t {
     off,
-    starting,  // it copies the existing data, and has no moment yet
+    starting,  // it copies the existing data, and has no new moment yet
     current,
     behind,  // changes have waited for longer than a gap takes
     halted,  // until an operator starts it again

@@ -13,6 +13,10 @@
 
 namespace warren::catalog {
 
+// Owner: a restore from an archive. Value: the archived cluster's first id, from which the ids that
+// clients see are derived. Lifetime: never deleted.
+inline constexpr char archived_origin_parameter[] = "restored/origin";
+
 // True while no shovel and no federation link may run, because they would act on the systems with
 // which the archived cluster works.
 inline bool are_links_paused(const Snapshot& catalog) {

@@ -93,10 +93,11 @@ raft::Index KeptLog::plan(const LogReaders& readers, const Limits& limits) {
     if (limits.long_log || is_finishing(member)) need_for(member, limits.long_log.value_or(0));
   if (!readers.leads && needed_by_leader_ && limits.long_log)
     need(*needed_by_leader_, *limits.long_log);
+  // An archive that the log does not reach copies live entries up to its start, and then needs it.
   // Every replica hears of the archive itself, so needed_from() leaves it out.
-  if (const auto bytes = readers.archived ? bytes_after(*readers.archived) : std::nullopt;
-      bytes && limits.long_log && *bytes <= std::max(*limits.long_log, limits.archive_log))
-    unwanted = std::min(unwanted, *readers.archived);
+  if (const raft::Index held = std::max(readers.archived.value_or(unwanted), dropped_);
+      limits.long_log && bytes_after(held) <= std::max(*limits.long_log, limits.archive_log))
+    unwanted = std::min(unwanted, held);
   dropped_ = std::max(dropped_, std::min(unwanted, needed_.value_or(unwanted)));
   if (!readers.leads) unheard_ = dropped_;
   while (checkpoints_.size() > 2 && checkpoints_[1].snapshot <= dropped_)

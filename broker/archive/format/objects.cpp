@@ -166,11 +166,14 @@ Result<proto::ArchiveRecord> decode_record(std::string_view name, std::string_vi
   const auto payload = unseal(name, object);
   if (!payload) return std::unexpected(payload.error());
   proto::ArchiveRecord record;
-  const auto has_groups = [&](const proto::ArchivedMoment& moment) {
-    return moment.positions_size() > 0 && moment.positions_size() <= record.groups_size();
+  const auto is_restorable = [&](const proto::ArchivedMoment& moment) {
+    if (moment.positions().empty() || moment.positions_size() > record.groups_size()) return false;
+    for (int group = 0; group < moment.positions_size(); ++group)
+      if (moment.positions(group) < record.groups(group).state().index()) return false;
+    return true;
   };
   if (!record.ParseFromArray(payload->data(), static_cast<int>(payload->size())) ||
-      !std::ranges::all_of(record.moments(), has_groups))
+      !std::ranges::all_of(record.moments(), is_restorable))
     return std::unexpected(damaged_object(name, "is not a valid record"));
   return record;
 }

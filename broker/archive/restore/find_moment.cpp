@@ -74,7 +74,6 @@ Result<proto::ArchiveRecord> read_archive_record(BucketReader& reader, const Fou
   return record;
 }
 
-// The first moment of a timeline follows a gap too.
 Result<void> check_no_gap(const proto::ArchivedMoment& chosen, const proto::ArchivedMoment& next,
                           std::uint64_t until_ms) {
   if (next.previous_time() > chosen.time() && next.previous_time() <= until_ms)

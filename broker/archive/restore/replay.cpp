@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/archive/format/names.h"
+#include "storage/index_runs.h"
 
 namespace warren::archive {
 
@@ -62,33 +63,35 @@ Result<void> Replay::list_state_and_base(raft::GroupId group) {
   });
 }
 
+// Quiet groups have short ranges of numbers far in the past, so only those are listed.
 Result<void> Replay::list_log() {
-  struct Numbers {
-    Number from = UINT64_MAX, to = 0;
-    bool has(Number number) const { return from <= number && number <= to; }
-  };
-  std::vector<Numbers> own(through_.size());
-  Numbers all, shared;
+  std::vector<storage::IndexRuns> own(through_.size());
+  storage::IndexRuns shared;
   for (raft::GroupId group; group.value < own.size(); group = group.next()) {
-    const Numbers one{head(group).base().log_from(), head(group).log_to()};
-    if (one.from == 0) continue;
-    own[group.value] = one;
-    all = {std::min(all.from, one.from), std::max(all.to, one.to)};
-    if (group.value != catalog_group_id.value)
-      shared = {std::min(shared.from, one.from), std::max(shared.to, one.to)};
+    if (const Number from = head(group).base().log_from(); from != 0)
+      own[group.value] = {{raft::Index(from), raft::Index(head(group).log_to())}};
+    if (group.value != catalog_group_id.value) shared = storage::union_of(shared, own[group.value]);
   }
-  if (all.to == 0) return {};
-  const DataName before{DataName::Kind::log, DataName::shared, all.from - 1, 0, UINT32_MAX};
-  const auto visit = [&](const bucket::ObjectInfo& object) {
-    const auto name = DataName::parse(moment_.timeline, object.name);
-    if (!name) return true;
-    const std::size_t group = name->group.value;
-    if (name->group == DataName::shared ? shared.has(name->number)
-                                        : group < own.size() && own[group].has(name->number))
-      add(name->group, object);
-    return name->number <= all.to;
-  };
-  return reader_.list(before.prefix_in(moment_.timeline), before.in(moment_.timeline), visit);
+  for (const storage::IndexRange& numbers : storage::union_of(shared, own.front())) {
+    const auto visit = [&](const bucket::ObjectInfo& object) {
+      const auto name = DataName::parse(moment_.timeline, object.name);
+      if (!name) return true;
+      const raft::Index number(name->number);
+      if (number > numbers.last) return false;
+      const bool is_shared = name->group == DataName::shared;
+      if ((is_shared || name->group.value < own.size()) &&
+          storage::first_above(is_shared ? shared : own[name->group.value], number.previous()) ==
+              number)
+        add(name->group, object);
+      return true;
+    };
+    const DataName before{DataName::Kind::log, DataName::shared, numbers.first.value - 1, 0,
+                          UINT32_MAX};
+    auto listed =
+        reader_.list(before.prefix_in(moment_.timeline), before.in(moment_.timeline), visit);
+    if (!listed) return listed;
+  }
+  return {};
 }
 
 Result<void> Replay::read(const Objects& objects, ReplayTarget& target) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/catalog/restored_cluster.h"
+#include "broker/catalog/topics/topic_directory.h"
 
 namespace warren::archive {
 
@@ -39,19 +40,16 @@ void RestoredCatalog::run(catalog::Command command) {
   if (const auto& error = applied.own.front().second.error) result_ = std::unexpected(*error);
 }
 
-// A forced recovery names the cluster that it replaces, and a node of that cluster stops when it
-// hears of that. The archived cluster may still run, so an id that nobody has takes its place.
+// A forced recovery names the clusters that it replaces, and their nodes stop when they hear of
+// that. The archived cluster may still run, so an id that nobody has takes the place of each.
 void RestoredCatalog::move_to(const catalog::RegisterNode& node, std::span<const std::uint64_t> ids,
                               Stamp now) {
   run(node);
   if (!result_) return;
   const auto before = catalog();
   const NodeId self = before->node(node.name)->id;
-  catalog::Recover recovery{.cluster_id = ids[1],
-                            .former_ids = before->layout().former_ids,
-                            .survivors = {self},
-                            .time = now};
-  recovery.former_ids.push_back(ids[0]);
+  catalog::Recover recovery{.cluster_id = ids[1], .survivors = {self}, .time = now};
+  recovery.former_ids.assign(before->layout().former_ids.size() + 1, ids[0]);
   run(std::move(recovery));
   before->for_each_node([&](const catalog::NodeInfo& other) {
     if (other.id != self) run(catalog::ForgetNode{other.id});
@@ -62,6 +60,8 @@ void RestoredCatalog::move_to(const catalog::RegisterNode& node, std::span<const
 // temporary member therefore takes the groups first.
 Result<void> RestoredCatalog::recover(const NewNode& node, std::uint64_t now_ms) {
   const std::span ids(node.cluster_ids);
+  run(catalog::PutParameter{"", catalog::internal_component, catalog::archived_origin_parameter,
+                            std::to_string(catalog::original_cluster_id(*catalog()))});
   move_to({"restore " + std::to_string(ids[0]), {}, DiskId(ids[0]), node.address}, ids.first(2),
           Stamp(now_ms));
   move_to({node.name, {}, node.disk, node.address}, ids.last(2), Stamp(now_ms));

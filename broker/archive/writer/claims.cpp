@@ -10,8 +10,6 @@ namespace warren::archive {
 
 namespace {
 
-using Timelines = std::vector<Timeline>;
-
 std::unexpected<Error> claim_is_missing() {
   return fail(ReplyCode::precondition_failed,
               "the archive is not at its URL. All nodes must see the same bucket or shared folder: "
@@ -71,15 +69,19 @@ void claim_new(BucketClient& bucket, Timeline timeline, const ClusterIds& former
 }
 
 void renew_claim(BucketClient& bucket, const Timeline& timeline, const ClusterIds& former_ids,
-                 const Done<void>& done) {
-  list_claims(bucket, timeline.cluster_id, former_ids,
-              [=, &bucket](const Result<Timelines>& claims) {
-                if (!claims) return done(std::unexpected(claims.error()));
-                if (std::ranges::count(*claims, timeline) != 0) return done({});
-                if (std::ranges::count(*claims, timeline.started_ms, &Timeline::started_ms) == 0)
-                  return done(claim_is_missing());
-                write_claim(bucket, timeline, former_ids, done);
-              });
+                 const Done<Timelines>& done) {
+  const auto on_listed = [=, &bucket](const Result<Timelines>& claims) {
+    if (!claims) return done(claims);
+    Timelines earlier = *claims;
+    std::erase_if(earlier, [&](const Timeline& one) { return one.name() >= timeline.name(); });
+    if (std::ranges::count(*claims, timeline) != 0) return done(earlier);
+    if (std::ranges::count(earlier, timeline.started_ms, &Timeline::started_ms) == 0)
+      return done(claim_is_missing());
+    write_claim(bucket, timeline, former_ids, [=](const Result<void>& written) {
+      done(written.transform([&] { return earlier; }));
+    });
+  };
+  list_claims(bucket, timeline.cluster_id, former_ids, on_listed);
 }
 
 void find_claim(BucketClient& bucket, const std::string& timeline, const Done<void>& done) {

@@ -13,7 +13,7 @@ namespace warren::archive {
 
 namespace {
 
-constexpr Milliseconds spoilt_cut_delay{200}, failure_delay{1000};
+constexpr Milliseconds spoilt_cut_delay{50}, failure_delay{1000};
 constexpr Milliseconds shortest_prune_period{2000}, longest_prune_period = std::chrono::hours(6);
 constexpr Milliseconds first_prune_delay{60'000};
 
@@ -77,59 +77,44 @@ void Coordinator::tick() {
   if (work_.prune.begin(now())) prune();
 }
 
+void Coordinator::tick_for_next_cut() {
+  if (const BootTime wait = cuts_.next_cut_at() - now(); wait < setting_.interval)
+    timer_.start(std::max<BootTime>(wait, spoilt_cut_delay), [this] { tick(); });
+}
+
 void Coordinator::check_claim() {
-  const auto on_checked = [this](const Result<void>& claimed) {
-    problems_.note("claim", claimed, now());
-    is_claimed_ = claimed.has_value();
-    if (claimed && !progress_) return load("");
-    work_.claim.end(now() + (claimed ? with_.config.claim_period : failure_delay));
-  };
   if (!bucket_) {
     const auto opened = with_.around.open_bucket(setting_.url);
     if (!opened) return on_checked(std::unexpected(opened.error()));
     bucket_.emplace(inbox_.reactor(), *opened);
   }
   renew_claim(*bucket_, with_.timeline, with_.around.node_status.catalog()->layout().former_ids,
-              on_checked);
+              [this](const Result<Timelines>& earlier) {
+                if (!earlier || progress_) return on_checked(earlier.transform([](auto&) {}));
+                load_start(*bucket_, with_.timeline, *earlier,
+                           std::bind_front(&Coordinator::on_loaded, this));
+              });
 }
 
-// A damaged record is ignored, because the one before it is a valid start too.
-void Coordinator::load(std::string after) {
-  const auto newest = std::make_shared<std::optional<RecordName>>();
-  const auto visit = [this, newest](const std::string& name) {
-    *newest = RecordName::parse(name_, name);
-    return *newest ? BucketClient::Verdict::stop : BucketClient::Verdict::keep;
-  };
-  const auto on_failure = [this](const Error& error) {
-    problems_.note("claim", std::unexpected(error), now());
-    work_.claim.end(now() + failure_delay);
-  };
-  bucket_->walk(records_prefix(name_), std::move(after), visit, [=, this](const auto& listed) {
-    if (!listed) return on_failure(listed.error());
-    if (!*newest) return on_loaded(0, {});
-    const RecordName found = **newest;
-    bucket_->get(found.in(name_), [=, this](const Result<std::string>& bytes) {
-      if (!bytes) return on_failure(bytes.error());
-      auto record = decode_record(found.in(name_), *bytes);
-      if (record) return on_loaded(found.number, *std::move(record));
-      runtime::log_warning("{}", record.error().text);
-      load(found.in(name_));
-    });
-  });
+void Coordinator::on_checked(const Result<void>& claimed) {
+  problems_.note("claim", claimed, now());
+  is_claimed_ = claimed.has_value();
+  work_.claim.end(now() + (claimed ? with_.config.claim_period : failure_delay));
 }
 
-void Coordinator::on_loaded(Number number, proto::ArchiveRecord record) {
+void Coordinator::on_loaded(Result<StartingPoint> start) {
+  if (!start) return on_checked(std::unexpected(start.error()));
   // Unless a successor has written it, that record is from a future that this cluster has lost.
-  if (number > with_.last_number)
+  if (start->number > with_.last_number)
     return confirm_lead([this](const Result<void>& leads) {
       work_.claim.end(now() + failure_delay);
       if (leads) halt();
     });
-  work_.claim.end(now() + with_.config.claim_period);
-  proto::ArchiveSummary& summary = *record.mutable_summary();
+  on_checked({});
+  proto::ArchiveSummary& summary = *start->record.mutable_summary();
   if (with_.heard.newest_time() == summary.newest_time())
     summary.set_unchanged_until(std::max(summary.unchanged_until(), with_.heard.unchanged_until()));
-  progress_.emplace(with_.config, std::move(record));
+  progress_.emplace(with_.config, std::move(start->record));
   jobs_.emplace(JobScheduler::Parts{with_.around, setting_, name_, *progress_, problems_,
                                     with_.last_number, [this] { advance(); }});
   tick();
@@ -156,9 +141,9 @@ proto::ArchiveSurveyRequest Coordinator::news() {
   *request.mutable_summary() = progress_ ? progress_->summary() : with_.heard;
   if (progress_) *request.mutable_recorded() = progress_->recorded();
   if (progress_) request.set_copying_groups(progress_->copying_groups());
-  request.set_lag_ms(
-      saturating_difference(inbox_.reactor().wall_ms(),
-                            std::max(request.summary().unchanged_until(), setting_.started_ms)));
+  request.set_lag_ms(request.summary().newest_time() != 0
+                         ? saturating_difference(stamp(), request.summary().unchanged_until())
+                         : saturating_difference(inbox_.reactor().wall_ms(), setting_.started_ms));
   request.set_problem(problems_.shown(now()));
   const bool was_failing = !std::exchange(logged_problem_, request.problem()).empty();
   if (!was_failing && !request.problem().empty())
@@ -168,14 +153,17 @@ proto::ArchiveSurveyRequest Coordinator::news() {
 }
 
 void Coordinator::survey() {
-  const std::uint64_t time_ms = inbox_.reactor().wall_ms();
-  const auto on_surveyed = [this, time_ms](const Result<Leaders>& leaders) {
-    if (!leaders) return on_cut(time_ms, leaders);
-    if (!progress_) return work_.cut.end(now());
-    if (positions_of(*leaders) != progress_->newest_cut().positions) return cut(*leaders);
-    progress_->on_unchanged(time_ms);
-    if (now() - work_.cut_at >= with_.config.idle_cut_period) return cut(*leaders);
-    problems_.note("cut", {}, now());
+  const auto on_surveyed = [this, asked_at = stamp()](const Result<Leaders>& leaders) {
+    if (leaders && progress_) {
+      const bool is_idle = positions_of(*leaders) == progress_->newest_cut().positions;
+      if (is_idle) progress_->on_unchanged(asked_at);
+      if (!is_idle || now() - work_.cut_at >= with_.config.idle_cut_period) {
+        if (now() >= cuts_.next_cut_at()) return cut(*leaders);
+        work_.cut.end(now());
+        return tick_for_next_cut();
+      }
+    }
+    problems_.note("cut", leaders.transform([](const auto&) {}), now());
     work_.cut.end(now());
   };
   cuts_.survey(news(), group_count(*with_.around.node_status.catalog()), on_surveyed);
@@ -185,23 +173,22 @@ void Coordinator::cut(const Leaders& surveyed) {
   proto::ReleaseCommitsRequest request;
   request.set_number(++with_.last_number);
   *request.mutable_recorded() = progress_->recorded();
-  cuts_.cut(request, surveyed,
-            std::bind_front(&Coordinator::on_cut, this, inbox_.reactor().wall_ms()));
+  const Cut begun{.time_ms = inbox_.reactor().wall_ms(), .stamp = stamp()};
+  cuts_.cut(request, surveyed, std::bind_front(&Coordinator::on_cut, this, begun));
 }
 
 // This node has applied the catalog's position, because it has confirmed it as its leader. A group
 // that the catalog has gained meanwhile may have existed at the cut.
-void Coordinator::on_cut(std::uint64_t time_ms, const Result<Leaders>& leaders) {
+void Coordinator::on_cut(Cut taken, const Result<Leaders>& leaders) {
   work_.cut.end(now());
   problems_.note("cut", leaders.transform([](const auto&) {}), now());
   if (!leaders && leaders.error().code == CutTaker::diverged) return halt();
-  if (!leaders && leaders.error().code == CutTaker::too_slow)
-    timer_.start(std::min(spoilt_cut_delay, setting_.interval), [this] { tick(); });
+  if (!leaders && leaders.error().code == CutTaker::too_slow) tick_for_next_cut();
   const auto catalog = with_.around.node_status.catalog();
   if (!leaders || leaders->front().term != with_.last_number >> counter_bits ||
       leaders->size() != group_count(*catalog))
     return;
-  Cut taken{time_ms, positions_of(*leaders), {}, stamp()};
+  taken.positions = positions_of(*leaders);
   for (GroupId group(0); group.value < leaders->size(); ++group)
     taken.failed.push_back(catalog::has_failure_mark(catalog->parameters(), group));
   work_.cut_at = now();

@@ -13,6 +13,7 @@
 #include "broker/archive/writer/bucket_client.h"
 #include "broker/archive/writer/job_scheduler.h"
 #include "broker/archive/writer/pruner.h"
+#include "broker/archive/writer/starting_point.h"
 #include "broker/runtime/timer.h"
 
 namespace warren::archive {
@@ -46,14 +47,15 @@ class Coordinator {
   std::uint64_t stamp() const;
   void confirm_lead(const Done<void>& done);
   void tick();
+  void tick_for_next_cut();
   void check_claim();
-  void load(std::string after);
-  void on_loaded(Number number, proto::ArchiveRecord record);
+  void on_checked(const Result<void>& claimed);
+  void on_loaded(Result<StartingPoint> start);
   void halt();
   proto::ArchiveSurveyRequest news();
   void survey();
   void cut(const Leaders& surveyed);
-  void on_cut(std::uint64_t time_ms, const Result<Leaders>& leaders);
+  void on_cut(Cut taken, const Result<Leaders>& leaders);
   void advance();
   void write_record();
   void prune();

@@ -13,6 +13,7 @@ namespace warren::archive {
 namespace {
 
 constexpr Milliseconds survey_time_limit{1000}, release_time_limit{6000};
+constexpr int rest_per_pause = 20;
 
 void add_leaders(Leaders& leaders, NodeId node, const Positions& positions) {
   for (const proto::GroupPosition& one : positions)
@@ -35,6 +36,7 @@ struct CutTaker::Round {
   std::set<NodeId> nodes;
   std::atomic<std::size_t> unheld{0};  // any thread
   std::atomic<bool> has_expired{false};
+  BootTime held_at{}, released_at{};
   std::size_t unreleased = 0;
   bool has_diverged = false;
   Leaders confirmed;
@@ -70,6 +72,7 @@ void CutTaker::cut(const proto::ReleaseCommitsRequest& request, const Leaders& s
     round->nodes.insert(leader.node);
   round->unheld = round->unreleased = round->nodes.size();
   round->confirmed.resize(surveyed.size());
+  round->held_at = inbox_.reactor().now();
   const auto on_reply =
       inbox_.to([this, round, done](NodeId node, std::optional<proto::ReleaseCommitsReply> reply) {
         if (reply) add_leaders(round->confirmed, node, reply->confirmed());
@@ -77,9 +80,11 @@ void CutTaker::cut(const proto::ReleaseCommitsRequest& request, const Leaders& s
         round->has_diverged |= reply && reply->has_diverged();
         if (--round->unreleased == 0) on_released(*round, done);
       });
-  const auto on_held = [&wire = wire_, round, request, on_reply](const auto& reply) {
+  const auto on_held = [&wire = wire_, &reactor = inbox_.reactor(), round, request,
+                        on_reply](const auto& reply) {
     if (!reply) round->has_expired = true;
     if (--round->unheld != 0) return;
+    round->released_at = reactor.now();
     for (const NodeId node : round->nodes)
       wire.ask<ReleaseQuery>(node, request, release_time_limit,
                              [node, on_reply](auto released) { on_reply(node, released); });
@@ -92,6 +97,9 @@ void CutTaker::cut(const proto::ReleaseCommitsRequest& request, const Leaders& s
 }
 
 void CutTaker::on_released(const Round& round, const Done<Leaders>& done) {
+  next_cut_at_ =
+      round.held_at +
+      rest_per_pause * std::min<BootTime>(round.released_at - round.held_at, hold_limit_);
   // The limit falls slowly, so that a slow network spoils few cuts.
   hold_limit_ = std::clamp(round.has_expired ? 2 * hold_limit_ : hold_limit_ * 31 / 32,
                            config_.shortest_hold, config_.longest_hold);

@@ -34,6 +34,8 @@ class CutTaker {
 
   // Finds the leaders of the first `groups` groups, and pauses nobody.
   void survey(const proto::ArchiveSurveyRequest& request, std::size_t groups, Done<Leaders> done);
+  // However slowly a node answers, holds take only a small share of the time.
+  BootTime next_cut_at() const { return next_cut_at_; }
   // Returns the same groups at an instant after this call.
   void cut(const proto::ReleaseCommitsRequest& request, const Leaders& surveyed,
            const Done<Leaders>& done);
@@ -45,6 +47,7 @@ class CutTaker {
   const Config& config_;
   peers::Wire& wire_;
   Milliseconds hold_limit_;
+  BootTime next_cut_at_{};
   Inbox inbox_;
 };
 

@@ -15,6 +15,16 @@ constexpr Milliseconds job_answer_time_limit{3000};  // a node answers each seco
 JobScheduler::JobScheduler(Parts parts)
     : with_(std::move(parts)), inbox_(with_.around.lanes.of(catalog_group_id).reactor()) {}
 
+// A leader may have handed over because its reads hang, and its job would then never end.
+void JobScheduler::set_leaders(Leaders leaders) {
+  leaders_ = std::move(leaders);
+  std::erase_if(jobs_, [this](const auto& job) {
+    return std::ranges::any_of(job.second.tasks(), [&](const proto::UploadTask& task) {
+      return leaders_[task.group()].node != job.first.node;
+    });
+  });
+}
+
 Number JobScheduler::open_number() const {
   Number least = with_.last_number + 1;
   for (const auto& [slot, job] : jobs_)
@@ -22,29 +32,29 @@ Number JobScheduler::open_number() const {
   return least;
 }
 
-std::vector<std::uint32_t> JobScheduler::free_groups(Slot slot) const {
+std::vector<std::uint32_t> JobScheduler::led_groups(NodeId node) const {
   std::vector<std::uint32_t> groups;
   for (std::uint32_t group = 0; group < leaders_.size(); ++group)
-    if (leaders_[group].node == slot.node) groups.push_back(group);
-  for (const auto& [other, job] : jobs_)
-    for (const proto::UploadTask& task : job.tasks())
-      if (other.is_log == slot.is_log) std::erase(groups, task.group());
+    if (leaders_[group].node == node) groups.push_back(group);
   return groups;
 }
 
-// States come before bases, and bases take turns, because one of them can take hours.
+// States come before bases. Groups take turns, because a base can take hours.
 std::optional<proto::UploadRequest> JobScheduler::next_job(Slot slot) {
-  std::vector<std::uint32_t> groups = free_groups(slot);
+  std::vector<std::uint32_t> groups = led_groups(slot.node);
   if (slot.is_log) {
     proto::UploadRequest job;
     for (const std::uint32_t group : groups)
       if (const auto task = with_.progress.log_task(group)) *job.add_tasks() = *task;
     return job.tasks().empty() ? std::nullopt : std::optional(job);
   }
-  std::uint32_t& last = last_base_group_[slot.node];
+  std::uint32_t& last = last_copied_[slot.node];
   std::ranges::rotate(groups, std::ranges::upper_bound(groups, last));
   for (const std::uint32_t group : groups)
-    if (auto job = with_.progress.state_job(group)) return job;
+    if (auto job = with_.progress.state_job(group)) {
+      last = group;
+      return job;
+    }
   for (const std::uint32_t group : groups)
     if (auto job = with_.progress.base_job(group, with_.last_number + 1, with_.setting.keep)) {
       last = group;
@@ -78,10 +88,12 @@ void JobScheduler::start_jobs() {
 void JobScheduler::ask(Slot slot) {
   with_.around.wire.ask<UploadQuery>(
       slot.node, jobs_.at(slot), job_answer_time_limit,
-      inbox_.to(std::bind_front(&JobScheduler::on_reply, this, slot)));
+      inbox_.to(std::bind_front(&JobScheduler::on_reply, this, slot, jobs_.at(slot).number())));
 }
 
-void JobScheduler::on_reply(Slot slot, const std::optional<proto::UploadReply>& reply) {
+void JobScheduler::on_reply(Slot slot, Number number,
+                            const std::optional<proto::UploadReply>& reply) {
+  if (!jobs_.contains(slot) || jobs_.at(slot).number() != number) return;
   if (reply && reply->is_running()) return ask(slot);
   const proto::UploadRequest job = std::move(jobs_.extract(slot).mapped());
   if (reply) with_.progress.on_uploaded(job, *reply);

@@ -31,7 +31,7 @@ class JobScheduler {
 
   explicit JobScheduler(Parts parts);
 
-  void set_leaders(Leaders leaders) { leaders_ = std::move(leaders); }  // those of the newest cut
+  void set_leaders(Leaders leaders);  // those of the newest cut
   void start_jobs();
   // A node whose job has failed gets no other of that kind until this is called.
   void allow_retries() { failed_.clear(); }
@@ -45,17 +45,17 @@ class JobScheduler {
     auto operator<=>(const Slot&) const = default;
   };
 
-  std::vector<std::uint32_t> free_groups(Slot slot) const;
+  std::vector<std::uint32_t> led_groups(NodeId node) const;
   std::optional<proto::UploadRequest> next_job(Slot slot);
   void ask(Slot slot);
-  void on_reply(Slot slot, const std::optional<proto::UploadReply>& reply);
+  void on_reply(Slot slot, Number number, const std::optional<proto::UploadReply>& reply);
   void note(Slot slot, const Result<void>& result);
 
   const Parts with_;
   Leaders leaders_;
   std::map<Slot, proto::UploadRequest> jobs_;
   std::set<Slot> failed_, troubled_;
-  std::map<NodeId, std::uint32_t> last_base_group_;
+  std::map<NodeId, std::uint32_t> last_copied_;
   Inbox inbox_;
 };
 

@@ -81,16 +81,16 @@ void Participant::on_no_archive() {
 void Participant::on_survey(const proto::ArchiveSurveyRequest& request,
                             const peers::Respond<SurveyQuery>& respond) {
   std::unique_lock lock(mutex_);
-  const bool is_news = request.number() > news_.number();
-  if (is_news) {
-    news_ = request;
+  std::shared_ptr<const Positions> recorded;
+  if (request.number() > news_.number()) {
+    const proto::ArchiveSurveyRequest before = std::exchange(news_, request);
+    if (request.recorded().empty() && request.started_ms() == before.started_ms())
+      *news_.mutable_recorded() = before.recorded();
+    recorded = std::make_shared<const Positions>(news_.recorded());
     news_at_ = inbox_.reactor().now();
     keeps_log_ = true;
   }
   lock.unlock();
-  const auto recorded = is_news && !request.recorded().empty()
-                            ? std::make_shared<const Positions>(request.recorded())
-                            : nullptr;
   cluster::gather<proto::GroupPosition>(
       around_.lanes,
       [recorded](cluster::Lane& lane) {
@@ -150,8 +150,10 @@ Status Participant::status() const {
                 .interval_ms = static_cast<std::uint64_t>(setting->interval.count())};
   const std::uint64_t wall_ms = inbox_.reactor().wall_ms();
   status.lag_ms = wall_ms - std::min(wall_ms, setting->started_ms);
+  bool has_moment = false;
   if (const std::lock_guard lock(mutex_); news_.started_ms() == setting->started_ms) {
     const proto::ArchiveSummary& summary = news_.summary();
+    has_moment = summary.newest_time() != 0 && !summary.is_inherited();
     status.oldest_ms = summary.oldest_time();
     status.newest_ms = summary.newest_time();
     status.lag_ms = news_.lag_ms() + (inbox_.reactor().now() - news_at_) / Milliseconds(1);
@@ -162,7 +164,7 @@ Status Participant::status() const {
     status.written_objects = summary.objects();
     status.copying_groups = news_.copying_groups();
   }
-  if (status.newest_ms != 0)
+  if (has_moment)
     status.state = Milliseconds(status.lag_ms) > setting->gap_time() ? Status::State::behind
                                                                      : Status::State::current;
   if (!setting->halted.empty()) {

@@ -66,15 +66,15 @@ void Progress::add_cut(const Cut& cut) {
   }
   if (waiting_.size() >= most_waiting_cuts)
     std::erase_if(waiting_, [odd = true](const WaitingCut&) mutable { return odd = !odd; });
-  waiting_.push_back({++last_serial_, cut.time_ms, cut.time_ms, cut.positions});
+  waiting_.push_back({++last_serial_, cut.time_ms, cut.stamp, cut.stamp, cut.positions});
   promote();
 }
 
-void Progress::on_unchanged(std::uint64_t time_ms) {
+void Progress::on_unchanged(std::uint64_t stamp) {
   if (!waiting_.empty())
-    waiting_.back().unchanged_until = time_ms;
+    waiting_.back().unchanged_until = stamp;
   else if (summary().newest_time() == newest_.time_ms)
-    record_.mutable_summary()->set_unchanged_until(time_ms);
+    record_.mutable_summary()->set_unchanged_until(stamp);
 }
 
 std::optional<proto::UploadTask> Progress::log_task(std::uint32_t group) const {
@@ -215,12 +215,13 @@ proto::ArchiveRecord Progress::begin_record(Milliseconds gap_time) {
     moment.set_time(cut.time_ms);
     moment.set_previous_time(summary.newest_time());
     moment.set_follows_gap(summary.newest_time() != 0 &&
-                           cut.time_ms > summary.unchanged_until() + gap_time.count());
+                           cut.stamp > summary.unchanged_until() + gap_time.count());
     moment.mutable_positions()->Add(cut.positions.begin(), cut.positions.end());
     if (moment.follows_gap()) add_gap(summary, summary.newest_time(), cut.time_ms);
     if (summary.oldest_time() == 0) summary.set_oldest_time(cut.time_ms);
     summary.set_newest_time(cut.time_ms);
     summary.set_unchanged_until(cut.unchanged_until);
+    summary.set_is_inherited(false);
     recording_through_ = cut.serial;
   }
   return record;
@@ -232,6 +233,7 @@ void Progress::on_recorded(const proto::ArchiveRecord& record) {
   proto::ArchiveSummary& own = *record_.mutable_summary();
   own.set_newest_time(record.summary().newest_time());
   own.set_unchanged_until(record.summary().unchanged_until());
+  own.set_is_inherited(false);
   *own.mutable_gaps() = record.summary().gaps();
   on_pruned(std::max(own.oldest_time(), record.summary().oldest_time()));
   while (!waiting_.empty() && waiting_.front().serial <= recording_through_) {

@@ -28,7 +28,7 @@ class Progress {
 
   void add_cut(const Cut& cut);
   const Cut& newest_cut() const { return newest_; }
-  void on_unchanged(std::uint64_t time_ms);  // the logs still end at the newest cut
+  void on_unchanged(std::uint64_t stamp);  // the logs still end at the newest cut
 
   // The jobs that a group needs, if any. They have a kind, their tasks, and a base's number.
   std::optional<proto::UploadTask> log_task(std::uint32_t group) const;
@@ -53,7 +53,7 @@ class Progress {
 
  private:
   struct WaitingCut {
-    std::uint64_t serial = 0, time_ms = 0, unchanged_until = 0;
+    std::uint64_t serial = 0, time_ms = 0, stamp = 0, unchanged_until = 0;
     std::vector<std::uint64_t> positions;
   };
 

@@ -44,7 +44,8 @@ bool has_committed(cluster::Lane& lane, GroupId group, raft::Index index) {
   return status && !status->diverged && status->commit >= index;
 }
 
-// Entries below the contiguous log are deleted or trimmed once a snapshot no longer names them.
+// Entries below the contiguous log are deleted or trimmed once a snapshot no longer names them, and
+// a repair may bring a copy that another replica has trimmed further.
 Result<raft::Index> exact_from(cluster::Lane& lane, GroupId id, const Scan& scan) {
   const raft_group::Group* group = group_with_state(lane, id);
   if (group == nullptr) return cannot_read(id, "its replica has no state");
@@ -58,8 +59,9 @@ Result<raft::Index> exact_from(cluster::Lane& lane, GroupId id, const Scan& scan
   const raft::Index applied(group->replica().state().applied().value);
   if (!scan.absent.empty() && applied < scan.absent.back())
     return cannot_read(id, "its replica was replaced");
-  return std::max(scan.run.head.through,
-                  scan.absent.empty() ? group->snapshots().index() : applied);
+  // A suspended replica writes no further snapshot.
+  const bool fits_snapshot = group->is_suspended() && scan.absent.empty();
+  return std::max(scan.run.head.through, fits_snapshot ? group->snapshots().index() : applied);
 }
 
 void finish_run(cluster::Lane& lane, const RunOrder& order, bool is_sparse, Scan& scan,

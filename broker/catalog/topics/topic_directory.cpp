@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <array>
 #include <boost/endian/conversion.hpp>
+#include <charconv>
 #include <tuple>
 
 #include "broker/base/check.h"
 #include "broker/catalog/level_features.h"
+#include "broker/catalog/restored_cluster.h"
 
 namespace warren::catalog {
 
@@ -128,7 +130,12 @@ std::string partition_name(std::string_view topic, std::uint32_t number) {
 
 std::uint64_t original_cluster_id(const Snapshot& catalog) {
   const std::vector<std::uint64_t>& former = catalog.layout().former_ids;
-  return former.empty() ? catalog.cluster_id() : former.front();
+  if (former.empty()) return catalog.cluster_id();
+  std::uint64_t id = former.front();
+  if (const auto* origin =
+          catalog.parameters().find({"", internal_component, archived_origin_parameter}))
+    std::from_chars(origin->value.data(), origin->value.data() + origin->value.size(), id);
+  return id;
 }
 
 std::string topic_id_text(TopicId id) {

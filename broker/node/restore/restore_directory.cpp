@@ -74,7 +74,12 @@ Result<void> make_empty(const fs::path& directory) {
 
 Result<void> check_no_unfinished_restore(const fs::path& data_dir) {
   const fs::path directory = data_dir / restoring_directory;
-  if (std::error_code error; !fs::exists(directory, error)) return {};
+  if (std::error_code error; !fs::exists(directory, error)) {
+    // The record of a restore must not vouch for the data that replaces a deleted store.
+    const DataDirectory data(data_dir);
+    if (data.completed_restore().empty() || has_node_data(data_dir)) return {};
+    return data.set_completed_restore("");
+  }
   return fail(ReplyCode::precondition_failed,
               fmt::format("{} has an unfinished restore. Start with --restore-archive to begin it "
                           "again, or delete {} to start without the archive's data",

@@ -16,7 +16,15 @@ from archiving import address
 from fleet import Fleet, Node
 from kafka_client import OFFSET_FETCH, KafkaClient, succeeded
 from kafka_transactions import retried, visible_values
-from loss_check import CHAIN, GROUP, PARTITIONS, Found, number_of, read_journal, violations
+from loss_check import (
+    CHAIN,
+    GROUP,
+    PARTITIONS,
+    Found,
+    number_of,
+    read_journal,
+    violations,
+)
 from stream_peer import Code, StreamPeer
 from warren_cluster import wait_until
 

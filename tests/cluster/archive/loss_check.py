@@ -48,8 +48,8 @@ def sequence_problems(subject: str, numbers: list[int], flow: Flow) -> list[str]
     if wrong:
         return [f"{subject} has {wrong[0][1]} in place of {wrong[0][0]}"]
     if not flow.confirmed <= len(numbers) <= flow.sent:
-        return [f"{subject} ends at {len(numbers)}, but {flow.confirmed} were confirmed before the "
-                f"moment, and {flow.sent} were sent"]
+        return [(f"{subject} ends at {len(numbers)}, but {flow.confirmed} were confirmed before "
+                 f"the moment, and {flow.sent} were sent")]
     return []
 
 

@@ -18,7 +18,6 @@ import traceback
 from collections.abc import Iterator
 from typing import Any
 
-import import_paths
 import pika
 import soak_kafka
 import soak_mqtt

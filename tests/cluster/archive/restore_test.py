@@ -10,7 +10,16 @@ import archiving
 import pika
 import pytest
 import timing
-from archiving import REFUSED, address, api, await_moment, files_in, refusal, restore, status
+from archiving import (
+    REFUSED,
+    address,
+    api,
+    await_moment,
+    files_in,
+    refusal,
+    restore,
+    status,
+)
 from catching_up import MIB, Writer, lead
 from catching_up import publish as publish_many
 from confluent_kafka import Consumer

@@ -8,10 +8,19 @@ import archiving
 import pytest
 import store_contents
 import timing
-from archiving import REFUSED, api, await_moment, await_status, refusal, restore, status, time_text
+from archive_figures import disk_mib, load, memory_mib, metrics, sampling
+from archiving import (
+    REFUSED,
+    api,
+    await_moment,
+    await_status,
+    refusal,
+    restore,
+    status,
+    time_text,
+)
 from catching_up import MIB, perf
 from certificates import Authority
-from figures import disk_mib, load, memory_mib, metrics, sampling
 from fleet import Fleet, Node
 from injected_bug import publish
 from queue_helpers import fresh

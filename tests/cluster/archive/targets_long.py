@@ -11,8 +11,8 @@ from typing import Any
 import archiving
 import pytest
 import timing
+from archive_figures import load, memory_mib, metrics, percentile, sampling
 from catching_up import MIB, groups, perf
-from figures import load, memory_mib, metrics, percentile, sampling
 from fleet import Fleet, Node
 from queue_helpers import fresh
 from s3_proxy import S3Proxy

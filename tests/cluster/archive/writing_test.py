@@ -7,9 +7,18 @@ from collections.abc import Iterable
 import archiving
 import injected_bug
 import pytest
-from archiving import REFUSED, api, await_moment, await_status, files_in, restore, status, time_text
+from archive_figures import metrics
+from archiving import (
+    REFUSED,
+    api,
+    await_moment,
+    await_status,
+    files_in,
+    restore,
+    status,
+    time_text,
+)
 from catching_up import groups, lead
-from figures import metrics
 from fleet import Fleet
 from injected_bug import BUGGY, publish
 from remedies import following

@@ -13,7 +13,7 @@ trap 'exit 143' TERM
 
 # A node that has lost its volume joins the restored cluster, but only if it can ask a member. While
 # they are down, it would restore a second cluster.
-if [ ! -d "$DATA_DIR/store" ]; then
+if [ ! -s "$DATA_DIR/restored" ]; then
     for node in $OTHER_NODES; do
         until nc -z -w 5 "${node%:*}" "${node##*:}" 2>/dev/null; do
             echo "Waiting for $node, which may already have the restored cluster"

@@ -60,6 +60,7 @@ TEST_F(KeptLogTest, StaysForTheArchiveOnAFollowerTooWithinItsLimit) {
   limits.archive_log = 2000;
   EXPECT_EQ(grow_to(2100), 150u);
   EXPECT_EQ(grow_to(2200), 2000u);
+  EXPECT_EQ(grow_to(2600), 2000u) << "it must be able to catch up with the log again";
   archived = Index(2150);
   EXPECT_EQ(grow_to(3000), 2150u);
   limits.long_log.reset();

@@ -12,7 +12,9 @@ class ArchiveProgressTest : public testing::Test {
  protected:
   using Times = std::vector<std::uint64_t>;
 
-  void cut(std::uint64_t position) { progress.add_cut({position * 1000, {position}, {false}}); }
+  void cut(std::uint64_t position) {
+    progress.add_cut({position * 1000, {position}, {false}, position * 1000});
+  }
   void upload(proto::UploadRequest job, std::uint64_t through, std::uint64_t exact_from = 0) {
     job.set_number(++number);
     proto::UploadReply reply;

@@ -1,0 +1,56 @@
+#include "broker/archive/writer/starting_point.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "broker/archive/format/objects.h"
+#include "broker/runtime/log.h"
+
+namespace warren::archive {
+
+namespace {
+
+// A damaged record is ignored, because the one before it is a valid start too.
+void load_newest(BucketClient& bucket, const std::string& timeline, std::string after,
+                 const Done<StartingPoint>& done) {
+  const auto newest = std::make_shared<std::optional<RecordName>>();
+  const auto visit = [timeline, newest](const std::string& name) {
+    *newest = RecordName::parse(timeline, name);
+    return *newest ? BucketClient::Verdict::stop : BucketClient::Verdict::keep;
+  };
+  bucket.walk(records_prefix(timeline), std::move(after), visit, [=, &bucket](const auto& listed) {
+    if (!listed) return done(std::unexpected(listed.error()));
+    if (!*newest) return done(StartingPoint());
+    const RecordName found = **newest;
+    bucket.get(found.in(timeline), [=, &bucket](const Result<std::string>& bytes) {
+      if (!bytes) return done(std::unexpected(bytes.error()));
+      auto record = decode_record(found.in(timeline), *bytes);
+      if (record) return done(StartingPoint{found.number, *std::move(record)});
+      runtime::log_warning("{}", record.error().text);
+      load_newest(bucket, timeline, found.in(timeline), done);
+    });
+  });
+}
+
+}  // namespace
+
+void load_start(BucketClient& bucket, const Timeline& timeline, const Timelines& earlier,
+                const Done<StartingPoint>& done) {
+  const auto inherit = [done](const Result<StartingPoint>& before) {
+    if (!before) return done(before);
+    StartingPoint start;
+    proto::ArchiveSummary& summary = *start.record.mutable_summary() = before->record.summary();
+    summary.clear_bytes();
+    summary.clear_objects();
+    summary.set_is_inherited(true);
+    done(std::move(start));
+  };
+  load_newest(bucket, timeline.name(), "", [=, &bucket](const Result<StartingPoint>& own) {
+    if (!own || own->number != 0 || earlier.empty()) return done(own);
+    load_start(bucket, earlier.back(), {earlier.begin(), earlier.end() - 1}, inherit);
+  });
+}
+
+}  // namespace warren::archive
