@@ -57,11 +57,11 @@ def test_the_cost_for_clients(fleet: Fleet, proxy: S3Proxy, url: str) -> None:
     proxy.discarded = BULK
     load(nodes, 2 * SECONDS)  # fills the caches
     off, on = (collections.defaultdict[str, list[float]](list) for _ in range(2))
-    for _ in range(PAIRS):
+    for pair in range(PAIRS):
         requests = len(proxy.requests)
         measure_clients(nodes, off)
         assert len(proxy.requests) == requests, "a cluster without an archive has used the bucket"
-        archiving.start(nodes[0], url, interval="1s")
+        archiving.start(nodes[0], f"{url}/{pair}", interval="1s")
         measure_clients(nodes, on)
         assert archiving.status(nodes[0])["gaps"] == []
         nodes[0].ctl("stop_archive")
