@@ -183,7 +183,8 @@ backup:
     requests: {cpu: 100m, memory: 128Mi}
 
 # The continuous archive. After each installation and upgrade, a Job runs `warrenctl start_archive`
-# until it succeeds. It logs in as the backups do: see secretName, caSecretName and serverName there.
+# until it succeeds, but not while the archive is halted. It logs in as the backups do: see
+# secretName, caSecretName and serverName there.
 archive:
   # s3://BUCKET/PREFIX, or file:/FOLDER on a volume that extraVolumes gives to all pods. Emptying
   # it does not stop the archive: run `warrenctl stop_archive`.

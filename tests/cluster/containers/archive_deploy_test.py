@@ -2,16 +2,20 @@
 
 import json
 import os
+import shutil
 import socket
 import subprocess
 
+import archiving
 import pytest
 import timing
 import tools
+from fleet import Fleet
 from helm_test import PRODUCTION, effective_settings, helm, variables_of
 from helm_test import render as render
 from manifests_test import config_of
 from manifests_test import decode as decode
+from warren_cluster import wait_until
 
 URL = "s3://shop/orders"
 UNTIL = "2027-01-05T09:30:00Z"
@@ -20,6 +24,12 @@ RESTORE = {"restore": {"url": URL, "until": UNTIL}}
 S3 = {"s3": {"endpoint": "https://s3.example.com", "region": "west-1", "secretName": "keys",
              "caSecretName": "authority"}}
 CONFIG = ["--config", "/etc/warren/warren.conf"]
+
+
+@pytest.fixture
+def node(tmp_path):
+    with Fleet(tmp_path, size=1) as fleet:
+        yield fleet.nodes[0]
 
 
 def pod_of(objects):
@@ -35,11 +45,15 @@ def start(container, folder, program, **variables):
     """Runs the container's command. `program` is replaced by one that prints its arguments."""
     (folder / program).write_text('#!/bin/sh\necho "$@"\n')
     (folder / program).chmod(0o755)
+    return run(container, folder, variables)
+
+
+def run(container, programs, variables):
     given = {name: value or "" for name, value in variables_of(container).items()
              if not isinstance(value, dict)}
-    return subprocess.Popen([*container["command"], *container["args"]], text=True,
-                            env=given | variables | {"PATH": f"{folder}:{os.environ['PATH']}"},
-                            stdout=subprocess.PIPE)
+    return subprocess.Popen([*container["command"], *container.get("args", [])], text=True,
+                            env=given | variables | {"PATH": f"{programs}:{os.environ['PATH']}"},
+                            stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
 
 def lines_of(process):
@@ -100,6 +114,32 @@ def test_warrenctl_accepts_the_commands_of_the_job(render, tmp_path, values):  #
     assert done.returncode == 69, done.stderr  # only the node is missing
 
 
+def test_the_job_never_restarts_a_halted_archive(render, tmp_path, node):  # noqa: F811
+    def job(code=0, **values):
+        objects = render({"archive": {"url": url, "interval": "100ms"} | values})
+        [container] = archive_job(objects)["spec"]["template"]["spec"]["containers"]
+        process = run(container, tools.BUILD / "broker",
+                      {"WARREN_NODE": f"{node.host}:{node.port + archiving.HTTP_OFFSET}"})
+        output, _ = process.communicate(timeout=timing.HANG_S)
+        assert process.returncode == code, output
+        return output
+
+    url = f"file:{tmp_path}/archive"
+    node.start().ready()
+    assert "Archiving to" in job(keep="1d") and "Archiving to" in job()
+    assert "needs no change" in job()
+    archiving.await_moment(node)
+    node.snapshot().fill(1)
+    archiving.await_moment(node)
+    node.restore().start().ready()
+    archiving.await_status(node, lambda found: found["state"] == "halted")
+    for values in {}, {"keep": "1d"}:
+        assert "it is halted" in job(1, **values)
+    assert archiving.status(node)["state"] == "halted"
+    archiving.start(node, url)
+    assert "needs no change" in job()
+
+
 def test_the_job_may_reach_the_first_pod(render):  # noqa: F811
     objects = render(PRODUCTION | ARCHIVE)
     pod = archive_job(objects)["spec"]["template"]
@@ -144,23 +184,28 @@ def test_only_the_first_pod_restores(render, tmp_path, pod, until, flags):  # no
     assert lines_of(process) == [CONFIG + flags]
 
 
-def test_only_an_empty_first_pod_waits_for_the_others(render, tmp_path):  # noqa: F811
+def test_only_an_empty_first_pod_waits_for_the_others(render, tmp_path, node):  # noqa: F811
     def first_pod():
         return start(container, tmp_path, "docker-entrypoint.sh", POD_NAME="warren-0",
-                     OTHER_NODES=address, DATA_DIR=str(tmp_path))
+                     OTHER_NODES=address, DATA_DIR=str(node.data))
 
     tools.need("nc")
     [container] = pod_of(render(RESTORE))["containers"]
     with socket.socket() as other:
         other.bind(("127.0.0.1", 0))
         address = f"127.0.0.1:{other.getsockname()[1]}"
-        (tmp_path / "store").mkdir()
+        node.start().ready().kill()
+        (node.data / "restored").write_text(URL)
         assert "--restore-archive" in lines_of(first_pod())[0]
-        (tmp_path / "store").rmdir()
 
-        stopped, waiting = first_pod(), first_pod()
-        for process in (stopped, waiting):
-            assert f"Waiting for {address}" in process.stdout.readline()
+        shutil.rmtree(node.data / "store")
+        stopped = first_pod()
+        assert f"Waiting for {address}" in stopped.stdout.readline()
+        node.start(f"cluster.join = {address}")  # its store belongs to no cluster
+        wait_until((node.data / "store/CURRENT").exists, what="a new store")
+        node.kill()
+        waiting = first_pod()
+        assert f"Waiting for {address}" in waiting.stdout.readline()
         stopped.terminate()
         assert stopped.wait(timing.HANG_S) == 143
         other.listen()

@@ -12,8 +12,10 @@ trap 'exit 143' TERM
 [ "$POD_NAME" = "$FIRST_POD" ] || exec docker-entrypoint.sh "$@"
 
 # A node that has lost its volume joins the restored cluster, but only if it can ask a member. While
-# they are down, it would restore a second cluster.
-if [ ! -s "$DATA_DIR/restored" ]; then
+# they are down, it would restore a second cluster. A store's version is above 1 once it belongs to
+# a cluster. The file `restored` proves nothing, because it can exist without such a store.
+read -r _ version _ 2>/dev/null <"$DATA_DIR/store/warren-store" || version=0
+if [ "$version" -le 1 ]; then
     for node in $OTHER_NODES; do
         until nc -z -w 5 "${node%:*}" "${node##*:}" 2>/dev/null; do
             echo "Waiting for $node, which may already have the restored cluster"

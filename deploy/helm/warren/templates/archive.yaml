@@ -5,13 +5,7 @@ a higher feature level before it can archive.
 {{- define "warren.archiveJob" -}}
 {{- $name := include "warren.name" . }}
 {{- $backup := .Values.backup }}
-{{- $tls := .Values.tls.clients.secretName }}
-{{- $arguments := list .Values.archive.url }}
-{{- range $option := list "keep" "interval" }}
-{{- with get $.Values.archive $option }}
-{{- $arguments = concat $arguments (list (print "--" $option) .) }}
-{{- end }}
-{{- end -}}
+{{- $tls := .Values.tls.clients.secretName -}}
 {{- /* Attempts are up to five minutes apart, so this lasts for more than three days. */ -}}
 backoffLimit: 1000
 template:
@@ -28,20 +22,15 @@ template:
     containers:
       - name: start-archive
         {{- include "warren.container" . | nindent 8 }}
-        {{- $ctl := "warrenctl" }}
-        {{- if $tls }}
-        {{- $ctl = print "warrenctl --server-name " ($backup.serverName | default $name) }}
-        {{- end }}
-        command:
-          - sh
-          - -c
-          - {{ $ctl }} --timeout 600 await_startup && exec {{ $ctl }} start_archive "$@"
-          - start-archive
-        args: {{ toJson $arguments }}
+        command: [sh, -c, {{ .Files.Get "scripts/start-archive.sh" | toJson }}]
         env:
+          - {name: ARCHIVE_URL, value: {{ quote .Values.archive.url }}}
+          - {name: ARCHIVE_KEEP, value: {{ .Values.archive.keep | default "" | quote }}}
+          - {name: ARCHIVE_INTERVAL, value: {{ .Values.archive.interval | default "" | quote }}}
           {{- /* A rollout reaches the first pod last. Until then, it may lack the settings for S3. */}}
           {{- if $tls }}
           - {name: WARREN_NODE, value: "https://{{ $name }}-0.{{ $name }}-nodes:15671"}
+          - {name: SERVER_NAME, value: {{ $backup.serverName | default $name | quote }}}
           - {name: WARREN_CACERTFILE, value: /etc/warren-tls/ca.crt}
           {{- else }}
           - {name: WARREN_NODE, value: "{{ $name }}-0.{{ $name }}-nodes:15672"}
