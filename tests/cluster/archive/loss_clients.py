@@ -18,6 +18,7 @@ import traceback
 from collections.abc import Iterator
 from typing import Any
 
+import import_paths  # noqa: F401
 import pika
 import soak_kafka
 import soak_mqtt
