@@ -1,11 +1,20 @@
-"""The advice of the archive's findings ends them. writing_test.py covers archive_failing."""
+"""The advice of the archive's findings ends them. writing_test.py covers an outage."""
 
 import pathlib
 
 import archiving
 import pytest
-from archiving import api, await_moment, await_status, restore, time_text
+from archiving import (
+    api,
+    await_moment,
+    await_status,
+    files_in,
+    restore,
+    status,
+    time_text,
+)
 from fleet import Fleet
+from injected_bug import publish
 from remedies import following
 
 
@@ -23,16 +32,41 @@ def test_a_gap_is_reported_until_it_leaves_the_retention(fleet: Fleet, url: str)
         one.ctl("start_archive", "--keep", "10s", url)
 
 
+@pytest.mark.parametrize("restarts", [0, 2], ids=["longer log", "later term"])
+def test_a_disk_from_the_past_halts_the_archive_until_it_is_started_again(
+        fleet: Fleet, url: str, folder: pathlib.Path, restarts: int) -> None:
+    node, spare = fleet.nodes[:2]
+    node.start().ready().fill(1)
+    shared_ms = archiving.start(node, url)
+    node.snapshot()
+    for _ in range(restarts):
+        node.kill().start().ready()
+    publish(node, "q1", "lost")
+    lost_ms = await_moment(node)
+    node.restore()
+    before = files_in(folder)
+
+    publish(node.start().ready(), "q1", "new")
+    with following(api(node), "archive_halted", "disks were restored") as finding:
+        assert status(node.kill().start().ready())["state"] == "halted"
+        assert files_in(folder) == before
+        finding.run_commands()
+    new_ms = await_moment(node)
+    for moment_ms, bodies in (shared_ms, "012"), (lost_ms, "012lost"), (new_ms, "012new"):
+        assert restore(spare, url, moment_ms) == moment_ms and spare.bodies("q1") == bodies
+        spare.wipe()
+
+
 @pytest.mark.slow
-def test_an_archive_that_has_lost_its_claim_is_started_again(
+def test_an_archive_that_has_lost_its_claim_fails_until_it_is_started_again(
         fleet: Fleet, url: str, folder: pathlib.Path) -> None:
     node = fleet.nodes[0].start().ready()
     archiving.start(node, url)
     [claim] = (folder / "timelines").iterdir()
     claim.unlink()
-    with following(api(node), "archive_halted") as finding:
-        finding.run_commands()
-    await_moment(node)
+    with following(api(node), "archive_failing", "run 'warrenctl stop_archive' and start it again"):
+        node.ctl("stop_archive")
+        archiving.start(node, url)
     node.ctl("verify_archive")
 
 

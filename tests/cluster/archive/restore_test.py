@@ -22,13 +22,13 @@ from archiving import (
 )
 from catching_up import MIB, Writer, lead
 from catching_up import publish as publish_many
-from confluent_kafka import Consumer
+from confluent_kafka import Consumer, TopicCollection
 from confluent_kafka.admin import AdminClient
 from federation import Site
 from fleet import Fleet, Node
 from injected_bug import publish
 from kafka_client import KafkaClient
-from kafka_transactions import visible_values
+from kafka_transactions import RETRIABLE, visible_values
 from remedies import following
 from warren_cluster import freeze, wait_until
 from wrong_clock import WrongClocks
@@ -75,6 +75,32 @@ def test_a_purge_and_a_deleted_topic_are_undone_while_production_runs(
     assert spare.queues()["busy"]["messages_ready"] == writer.confirmed()
 
 
+def test_kafkas_ids_stay_also_in_a_copy_of_the_copy(fleet: Fleet, url: str) -> None:
+    def ids(node: Node) -> list[str]:
+        admin = AdminClient(kafka_settings(node))
+        topics = admin.describe_topics(TopicCollection(["plain", "topic"])).values()
+        return [admin.list_topics(timeout=timing.HANG_S).cluster_id,
+                *(str(topic.result(timing.HANG_S).topic_id) for topic in topics)]
+
+    def create(node: Node) -> None:
+        with node.connect() as connection, KafkaClient(address(node, "kafka")) as kafka:
+            connection.channel().queue_declare("plain", durable=True,
+                                               arguments={"x-queue-type": "stream"})
+            kafka.create_topic("topic")
+
+    source, copy, unrelated = fleet.nodes[:3]
+    for node in source, unrelated:
+        create(node.start().ready())
+    before = ids(source)
+    assert not set(before) & set(ids(unrelated))
+    archiving.start(source, f"{url}/first")
+    restore(copy, f"{url}/first")
+    assert ids(copy) == before
+    archiving.start(copy, f"{url}/second")
+    restore(copy.wipe(), f"{url}/second")
+    assert ids(copy) == before
+
+
 def values_from(consumer: Consumer, last: bytes) -> list[Any]:
     values: list[Any] = []
 
@@ -84,6 +110,17 @@ def values_from(consumer: Consumer, last: bytes) -> list[Any]:
 
     wait_until(has_last, what=f"the record {last!r}")
     return values
+
+
+def produce_when_recovered(kafka: KafkaClient, records: list[bytes]) -> int:
+    """A partition refuses records with a retriable error until its epoch has risen."""
+    def final_answer() -> tuple[int, int] | None:
+        answer = kafka.offer("events", 0, records)
+        return None if answer[0] in RETRIABLE else answer
+
+    error, offset = wait_until(final_answer, what="the partition's new epoch")
+    assert error == 0, error
+    return offset
 
 
 def test_kafkas_consumers_with_default_settings_skip_nothing(fleet: Fleet, url: str) -> None:
@@ -112,7 +149,7 @@ def test_kafkas_consumers_with_default_settings_skip_nothing(fleet: Fleet, url: 
 
         restore(node.wipe(), url, moment_ms)
         with KafkaClient(address(node, "kafka")) as again:
-            assert again.produce("events", 0, new) == len(saved)
+            assert produce_when_recovered(again, new) == len(saved)
         running.resume(partitions)
         read = values_from(running, new[-1])
         assert [value for value in read if value not in saved] == new
@@ -144,7 +181,7 @@ def test_time_resumes_at_the_moment_also_on_nodes_that_join(
 
     def check(node: Node, records: list[bytes]) -> None:
         with KafkaClient(address(node, "kafka")) as kafka:
-            kafka.produce("events", 0, records[-1:])
+            produce_when_recovered(kafka, records[-1:])
             assert visible_values(kafka, "events") == records
         assert [node.bodies(name) for name in limits] == ["old", "old", "old", ""]
 
