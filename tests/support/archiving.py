@@ -79,6 +79,16 @@ def start(node: Node, url: str, *options: object, interval: str = "100ms") -> in
     return await_moment(node)
 
 
+def start_with_bases(node: Node, folder: pathlib.Path) -> int:
+    """A young cluster's archive has only log. After this, a restore needs a base and a state of
+    each group instead, because the retention has passed once."""
+    start(node, f"file:{folder}", "--keep", "10s")
+    groups = len(api(node).get("warren/groups"))
+    await_status(node, lambda _: len(list(folder.glob("*/states/*"))) == groups,
+                 10 + timing.HANG_S, changing=True)
+    return start(node, f"file:{folder}", "--keep", "7d")
+
+
 def lose(nodes: list[Node]) -> None:
     """All are killed at once, and their disks are deleted."""
     for node in nodes:

@@ -4,6 +4,7 @@ import dataclasses
 import pathlib
 import shutil
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import archiving
 import pytest
@@ -29,14 +30,17 @@ class Archives:
 @pytest.fixture(scope="module")
 def archives(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Archives]:
     root = tmp_path_factory.mktemp("archives")
+
+    def write(node: Node, name: str) -> None:
+        publish(node.start().ready(), "early", "quorum", 1, MIB)
+        archiving.start_with_bases(node, root / name)
+        publish(node, "late", "quorum", 1, 2 * MIB)  # the log before the bases is not needed
+        archiving.await_moment(node)
+        node.kill()
+
     with Fleet(root) as fleet:
-        for node, name in zip(fleet.nodes, ("own", "foreign"), strict=False):
-            (root / name).mkdir()
-            publish(node.start().ready(), "early", "quorum", 1, MIB)
-            archiving.start(node, f"file:{root / name}")
-            publish(node, "late", "quorum", 1, MIB)
-            archiving.await_moment(node)
-            node.kill()
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(write, fleet.nodes, ("own", "foreign")))
         yield Archives(root / "own", root / "foreign", fleet.nodes[2].start().ready())
     shutil.rmtree(root)
 
@@ -51,7 +55,7 @@ def needed_object(archive: pathlib.Path, kind: str) -> pathlib.Path:
 
 def test_the_undamaged_archive_is_restored(archives: Archives, fleet: Fleet) -> None:
     verified = archives.node.rows("verify_archive", f"file:{archives.own}")
-    assert verified["bytes"] == verified["total_bytes"] > 2 * MIB
+    assert verified["bytes"] == verified["total_bytes"] > 3 * MIB
     assert archiving.restore(node := fleet.nodes[0], verified["url"]) == verified["moment_ms"]
     assert [row["messages_ready"] for row in node.queues().values()] == [1, 1]
 
