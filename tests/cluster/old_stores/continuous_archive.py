@@ -13,7 +13,7 @@ import tarfile
 import tempfile
 from typing import Any
 
-import import_paths
+import import_paths  # noqa: F401  # isort: skip
 import archiving
 import pika
 import store_contents
@@ -21,6 +21,7 @@ from archiving import address
 from fleet import Fleet, Node
 from kafka_client import KafkaClient
 from kafka_peer import Record
+from kafka_transactions import visible_values
 from queue_helpers import drain
 from store_contents import HALVES
 from stream_peer import Code, StreamPeer
@@ -80,6 +81,7 @@ def check_own_part(node: Node, halves: tuple[str, ...]) -> None:
             dict.fromkeys(QUEUES, bodies) | {"delayed": []})
         assert archiving.api(node).get("queues/%2F/delayed")["messages_delayed"] == len(halves)
         assert kafka.settings_of("compacted", "cleanup.policy") == {"cleanup.policy": "compact"}
+        assert visible_values(kafka, "compacted") == bodies  # it waits for the new epoch
         assert [(one.key, one.value) for one in kafka.read("compacted", 0, len(halves) - 1)] == [
             (body, body) for body in bodies]
         assert streams.partitions("sales") == PARTITIONS
@@ -96,7 +98,7 @@ def main(level: int) -> None:
         nodes = fleet.start(3)
         define(nodes[0], level)
         write(nodes[0], level, "early")
-        between_ms = archiving.start(nodes[0], f"file:{folder}", interval="1s")
+        between_ms = archiving.start_with_bases(nodes[0], folder)
         write(nodes[0], level, "late")
         archiving.await_moment(nodes[0])
         archiving.lose(nodes)
