@@ -3,6 +3,7 @@ broker that then has the state."""
 
 import dataclasses
 import os
+import pathlib
 from collections.abc import Callable
 
 import archiving
@@ -114,8 +115,9 @@ def restore_archive(state: State, nodes: list[Node], _: BrokerPool) -> Broker:
     return Broker(nodes[0].port)
 
 
-def archive_and_restore(state: State, nodes: list[Node], pool: BrokerPool) -> Broker:
-    start_archive(nodes, pool)
+def restore_bases(state: State, nodes: list[Node], pool: BrokerPool) -> Broker:
+    folder = archiving.status(nodes[0])["url"].removeprefix("file:")
+    archiving.start_with_bases(nodes[0], pathlib.Path(folder))
     return restore_archive(state, nodes, pool)
 
 
@@ -162,7 +164,7 @@ TRANSITIONS = {
     "backup": Transition(back_up_and_restore),
     "released_backup": Transition(back_up_and_restore, RELEASED),
     "archived_log": Transition(restore_archive, nodes=3, prepare=start_archive),
-    "archived_state": Transition(archive_and_restore),
+    "archived_state": Transition(restore_bases, prepare=start_archive),
     "export": Transition(export_and_import),
     "move": Transition(move, RABBITMQ),
 }
