@@ -77,7 +77,7 @@ def test_a_lost_cluster_is_restored(fleet: Fleet, proxy: S3Proxy, server: S3Serv
 
 def test_listings_have_several_pages(fleet: Fleet, proxy: S3Proxy, server: S3Server, url: str,
                                      prefix: str) -> None:
-    """Strangers come before the claim and the records, and the log has many objects of its own."""
+    """Strangers come before the claim and the records, and amid the objects of the log."""
     proxy.delay_s = 0
     server.put(f"{prefix}/timelines/0-[0001-1100]", "not Warren's")
     nodes = fleet.start(3)
@@ -85,21 +85,16 @@ def test_listings_have_several_pages(fleet: Fleet, proxy: S3Proxy, server: S3Ser
     first_ms = archiving.start(nodes[0], url)
     timeline = max(server.sizes(f"{prefix}/timelines/")).rpartition("/")[2]
     server.put(f"{prefix}/{timeline}/records/0-[0001-1100]", "not Warren's")
-    counts = []
-
-    def has_long_log() -> bool:
-        counts.append(perf(nodes[0], "many", "quorum", "--queues", 8, "--producers", 8,
-                           "--consumers", 0, "--confirm", 10, "--rate", 400, "--messages", 2000,
-                           "--size", 16)["confirmed"])
-        return len(server.sizes(f"{prefix}/{timeline}/log/")) > 1100
-
-    wait_until(has_long_log, 5 * timing.HANG_S, what="1,100 objects")
-    await_moment(nodes[0])
-    assert nodes[1].rows("verify_archive")["objects"] > 1000
+    for body in "3456":
+        publish(nodes[0], "q1", body)
+        await_moment(nodes[0])
+    log = sorted(server.sizes(f"{prefix}/{timeline}/log/"))
+    objects = nodes[1].rows("verify_archive")["objects"]
+    server.put(f"{log[len(log) // 2]}-[0001-1100]", "not Warren's")
+    assert nodes[1].rows("verify_archive")["objects"] >= objects
     archiving.lose(nodes)
     restore(nodes[0], url)
-    assert sum(row["messages_ready"] for name, row in nodes[0].queues().items()
-               if name.startswith("many")) == sum(counts)
+    assert nodes[0].bodies("q1") == "0123456"
     assert restore(nodes[0].wipe(), url, first_ms) == first_ms and nodes[0].has_all()
 
 
