@@ -50,6 +50,13 @@ Coordinator::Coordinator(Parts parts, Setting setting)
   tick();
 }
 
+// A shorter retention must not wait for the pruning that the longer one has scheduled.
+void Coordinator::set_setting(const Setting& setting) {
+  setting_ = setting;
+  if (work_.prune.due_at != never)
+    work_.prune.due_at = std::min<BootTime>(work_.prune.due_at, now() + prune_period(setting_));
+}
+
 std::uint64_t Coordinator::stamp() const {
   const Stamp wall(inbox_.reactor().wall_ms());
   const auto* group = with_.around.lanes.of(catalog_group_id).groups().find(catalog_group_id);

@@ -31,7 +31,7 @@ class Coordinator {
   Coordinator(Parts parts, Setting setting);
 
   const Timeline& timeline() const { return with_.timeline; }
-  void set_setting(const Setting& setting) { setting_ = setting; }
+  void set_setting(const Setting& setting);
 
  private:
   // The work that is under way, and when it is due again.
