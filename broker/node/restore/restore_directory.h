@@ -13,6 +13,7 @@
 namespace warren {
 
 // Fails if a restore has been interrupted or is running. For a start without a restore.
+// It deletes the record of a completed restore if the directory has no data of a node.
 Result<void> check_no_unfinished_restore(const std::filesystem::path& data_dir);
 
 class RestoreDirectory {

@@ -100,7 +100,7 @@ class PausedLinks : public testing::Test {
   void define_link() {
     change(catalog::DeclareExchange{"/", "events", "topic", true});
     change(catalog::PutParameter{"/", federation::upstream_component, "far",
-                                 R"({"uri":"amqp:///far"})"});
+                                 R"({"uri":"amqp:///far","warren-local-access":true})"});
     change(catalog::command_of({.vhost = "/",
                                 .name = "federate",
                                 .pattern = "^events$",

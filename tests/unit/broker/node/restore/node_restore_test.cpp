@@ -129,6 +129,18 @@ TEST_F(NodeRestore, ItBeginsAgainOnceTheStoreIsGone) {
   EXPECT_TRUE(has_store());
 }
 
+TEST_F(NodeRestore, ItsRecordDoesNotVouchForTheDataThatReplacesItsStore) {
+  ASSERT_TRUE(restore());
+  ASSERT_TRUE(check_no_unfinished_restore(data));
+  EXPECT_EQ(DataDirectory(data).completed_restore(), "file:/a");
+
+  std::filesystem::remove_all(data / "store");
+  ASSERT_TRUE(check_no_unfinished_restore(data));
+  EXPECT_FALSE(std::filesystem::exists(data / "restored"));
+  ASSERT_TRUE(open_store()->set_version(catalog::level_6.value));
+  EXPECT_THAT(restore(), fails_with("already has data, and nothing was changed"));
+}
+
 TEST_F(NodeRestore, AMembersStoreIsRefused) {
   ASSERT_TRUE(open_store()->set_version(5));
   const auto before = files();
@@ -239,7 +251,7 @@ TEST_F(NodeRestoreBesidePeer, AMemberJoinsInsteadAndMayKeepItsFlag) {
   ASSERT_TRUE(joining);
   EXPECT_TRUE(requests.empty());
   EXPECT_FALSE(has_store());
-  EXPECT_TRUE(check_no_unfinished_restore(data));
+  EXPECT_FALSE(std::filesystem::exists(data / "store.restoring"));
   EXPECT_TRUE(joining->nodes.empty());
   EXPECT_THAT(joining->seeds, testing::Contains(settings.nodes[1].cluster));
   EXPECT_EQ(joining->discovery.bootstrap_votes, 0u);
