@@ -16,6 +16,7 @@ import shutil
 import subprocess
 import time
 
+import base_image
 import conda_forge
 import pytest
 import tools
@@ -44,11 +45,10 @@ def bucket_image(folder):
     [name] = re.findall(r"BUCKET_IMAGE:-(\S+)}", OVERLAY.read_text())
     if tools.runs(["docker", "image", "inspect", name]) or tools.runs(["docker", "pull", name]):
         return name
-    for part in ("tmp", "data"):
-        (folder / part).mkdir()
     shutil.copy(conda_forge.seaweedfs(), folder / "weed")
-    subprocess.run(["docker", "import", "--change", 'ENTRYPOINT ["/weed"]', "-", "warren-test-s3"],
-                   input=subprocess.check_output(["tar", "-c", "-C", folder, "."]), check=True)
+    # The program needs a dynamic loader.
+    (folder / "Dockerfile").write_text(f'FROM {base_image.NAME}\nCOPY weed /\nENTRYPOINT ["/weed"]')
+    subprocess.run(["docker", "build", "--quiet", "--tag", "warren-test-s3", folder], check=True)
     return "warren-test-s3"
 
 
