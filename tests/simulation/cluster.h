@@ -108,6 +108,8 @@ class Cluster {
     CheckoutId checkout;
   };
   std::map<QueueId, Handout> last_handouts;
+  // The newest term in which a leader has answered each session's attach.
+  std::map<std::pair<GroupId, SessionId>, raft::Term> attached_terms;
   std::set<std::pair<QueueId, queue::DeadLetterNumber>> letters_given;
   // When a node last reported it as refusing, or as silent for most of the grace period.
   std::map<NodeId, BootTime> long_unheard_at;

@@ -119,8 +119,13 @@ std::optional<RetryChecker::LedGroup> Watcher::led(GroupId group) const {
 }
 
 // A message counts as handed out when the leader sends it, because it may arrive much later.
+// A session that has attached to a successor drops what the deposed leader still sends.
 void Watcher::on_sent(GroupId group, const session::ToClient& message) {
   if (!cluster_.checks_entries) return;
+  const raft::Term term = process_.status(group)->term;
+  raft::Term& attached = cluster_.attached_terms[{group, message.session}];
+  if (term < attached) return;
+  if (std::holds_alternative<session::AttachReply>(message.body)) attached = term;
   // The other checkers cannot follow a message from group to group.
   const auto is_moving = [&](const queue::Delivery& delivery) {
     if (cluster_.moves == nullptr || !cluster_.moves->follows(delivery.queue)) return false;
