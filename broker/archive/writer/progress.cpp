@@ -17,6 +17,12 @@ bool needs_state(const proto::ArchivedGroup& group) {
   return group.state().index() < group.exact_from();
 }
 
+// A restore to this position would apply the entry that has failed, although the group works again.
+bool replays_failure(const proto::ArchivedGroup& group, std::uint64_t position) {
+  return !group.is_failed() && group.state().index() < group.repaired_at() &&
+         group.repaired_at() <= position;
+}
+
 bool is_copied(const proto::ArchivedBase& base) {
   return base.copied() == base.through();
 }
@@ -177,7 +183,8 @@ void Progress::promote() {
   for (std::size_t id = 0; std::cmp_less(id, record_.groups_size()); ++id) {
     proto::ArchivedGroup& group = head(id);
     const bool is_early = !waiting_.empty() && id < waiting_.front().positions.size() &&
-                          waiting_.front().positions[id] < group.next_state().index();
+                          waiting_.front().positions[id] < group.next_state().index() &&
+                          !replays_failure(group, waiting_.front().positions[id]);
     if (group.has_next_state() && (needs_state(group) || !is_early)) {
       *group.mutable_state() = group.next_state();
       group.clear_next_state();
@@ -200,8 +207,10 @@ bool Progress::is_lost(const WaitingCut& cut) const {
 }
 
 bool Progress::is_complete(const WaitingCut& cut) const {
-  for (std::size_t id = 0; id < cut.positions.size(); ++id)
+  for (std::size_t id = 0; id < cut.positions.size(); ++id) {
     if (head(id).archived() < cut.positions[id] || needs_state(head(id))) return false;
+    if (replays_failure(head(id), cut.positions[id])) return false;
+  }
   return true;
 }
 

@@ -12,8 +12,8 @@ class ArchiveProgressTest : public testing::Test {
  protected:
   using Times = std::vector<std::uint64_t>;
 
-  void cut(std::uint64_t position) {
-    progress.add_cut({position * 1000, {position}, {false}, position * 1000});
+  void cut(std::uint64_t position, bool is_failed = false) {
+    progress.add_cut({position * 1000, {position}, {is_failed}, position * 1000});
   }
   void upload(proto::UploadRequest job, std::uint64_t through, std::uint64_t exact_from = 0) {
     job.set_number(++number);
@@ -100,6 +100,18 @@ TEST_F(ArchiveProgressTest, ANewStateWaitsForTheCutsBeforeIt) {
   EXPECT_EQ(newest.groups(0).state().index(), 0u);
   record();
   EXPECT_EQ(newest.groups(0).state().index(), 2u);
+}
+
+TEST_F(ArchiveProgressTest, TheCutsAfterARepairWaitForAState) {
+  cut(1, true);
+  for (const std::uint64_t position : {2, 4})
+    cut(position);
+  upload({}, 4);
+  EXPECT_EQ(record(), Times({1}));
+  EXPECT_TRUE(progress.state_job(0));
+  upload_state(3);
+  EXPECT_EQ(record(), Times({4}));
+  EXPECT_EQ(newest.groups(0).state().index(), 3u);
 }
 
 TEST_F(ArchiveProgressTest, WritesABaseForGarbageButNotForGrowth) {
