@@ -1,5 +1,6 @@
 """The archive continues through outages and changes of its cluster, and says when it has not."""
 
+import os
 import pathlib
 import time
 from collections.abc import Iterable
@@ -18,13 +19,34 @@ from archiving import (
     status,
     time_text,
 )
-from catching_up import groups, lead
+from catching_up import MIB, groups, lead
 from fleet import Fleet
 from injected_bug import BUGGY, publish
 from remedies import following
 from warren_cluster import wait_until
 
 GAP_S = 5
+
+
+def test_the_first_copy_has_only_the_live_messages(
+        fleet: Fleet, url: str, folder: pathlib.Path) -> None:
+    [source], node = fleet.start(1, founders=1), fleet.nodes[1]
+    source.fill(1)
+    with source.connect() as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        channel.queue_declare("busy", durable=True, arguments={"x-warren-group": 1})
+        for _ in range(64):
+            channel.basic_publish("", "busy", os.urandom(MIB))
+            assert channel.basic_get("busy", True)[2]
+    archiving.start(source, url)
+    publish(source, "q1", "3")
+    await_moment(source)
+    source.kill()
+    # The log since the last snapshot is copied in full.
+    assert sum(size for size, _ in files_in(folder).values()) < 20 * MIB
+    restore(node, url)
+    assert (node.bodies("q1"), node.bodies("busy")) == ("0123", "")
 
 
 def test_an_outage_of_the_folder_is_reported_and_leaves_no_gap(
@@ -93,7 +115,7 @@ def test_pruning_leaves_the_kept_moments_and_other_files(
         fleet: Fleet, url: str, folder: pathlib.Path) -> None:
     source, node = fleet.nodes[:2]
     source.start().ready().fill(1)
-    first_ms = archiving.start(source, url, "--keep", "10s")
+    first_ms = archiving.start_with_bases(source, folder)
     source.fill(1)
     await_moment(source)
     early = [path for path in folder.glob("*/*/**/[!.]*") if path.is_file()]
@@ -102,6 +124,7 @@ def test_pruning_leaves_the_kept_moments_and_other_files(
                  *(path.with_name("notes.txt") for path in early)}
     for path in strangers:
         path.write_text("not Warren's")
+    source.ctl("start_archive", "--keep", "10s", url)
     moments = {}
 
     def kinds(paths: Iterable[pathlib.Path]) -> set[str]:
@@ -111,7 +134,7 @@ def test_pruning_leaves_the_kept_moments_and_other_files(
         publish(source, "q1", "x")
         moments[await_moment(source)] = "012012" + "x" * (len(moments) + 1)
         left = [path for path in early if path.exists()]
-        return kinds(set(early) - set(left)) >= {"log", "states"} and "records" not in kinds(left)
+        return kinds(set(early) - set(left)) == kinds(early) and "records" not in kinds(left)
 
     wait_until(are_early_objects_pruned, 120, 0.5, "the first objects to be pruned")
     found = status(source)

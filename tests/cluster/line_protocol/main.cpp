@@ -9,11 +9,13 @@
 #include <ctime>
 #include <exception>
 #include <new>
+#include <string>
 #include <variant>
 
 #include "broker/base/check.h"
 #include "broker/config/load.h"
 #include "broker/node/node.h"
+#include "broker/node/restore/node_restore.h"
 #include "broker/runtime/crash_report.h"
 #include "broker/runtime/inherited.h"
 #include "tests/cluster/line_protocol/connection.h"
@@ -39,6 +41,15 @@ struct FailOnMarkedDeadLetter final : warren::queue_group::Observer {
   }
 };
 
+warren::Result<warren::config::Settings> restore_if_asked(const warren::config::CommandLine& line,
+                                                          const std::atomic<bool>& stopping) {
+  if (line.restore_archive.empty()) return line.settings;
+  const auto on_full_disk = [](const std::string&) { std::abort(); };
+  return warren::restore_node(line.settings,
+                              {line.restore_archive, line.restore_until, stopping, on_full_disk},
+                              warren::restore_source(line.settings, line.restore_archive));
+}
+
 }  // namespace
 
 int main(int argc, char** argv, char** environment) try {
@@ -60,9 +71,14 @@ int main(int argc, char** argv, char** environment) try {
   const ClientProtocol protocol{{.endpoints = {{"127.0.0.1", port}}, .log_name = "line"},
                                 line::connection_factory};
   FailOnMarkedDeadLetter observer;
-  Node node(parsed->settings,
-            {{protocol}, {std::make_shared<line::SlowBackend>()}, fail_on_marked_entry, &observer});
   const std::atomic<bool> stopping{false};
+  const auto settings = restore_if_asked(*parsed, stopping);
+  if (!settings) {
+    std::fputs(settings.error().text.c_str(), stderr);
+    return EXIT_FAILURE;
+  }
+  Node node(*settings,
+            {{protocol}, {std::make_shared<line::SlowBackend>()}, fail_on_marked_entry, &observer});
   if (const Result<void> started = node.start(stopping); !started) {
     std::fputs(started.error().text.c_str(), stderr);
     return EXIT_FAILURE;
