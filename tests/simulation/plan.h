@@ -44,6 +44,7 @@ enum class Scenario : std::uint8_t {
   long_bucket_outage,
   deposed_leader,
   hanging_upload,
+  slow_holds,
 };
 
 // See FailoverDrills.

@@ -523,10 +523,10 @@ Profiles archive_profiles() {
                     .archives = true,
                     .warm_up = 3s};
   Plan stormy = loaded, slow = loaded, outage = loaded, hanging = loaded, failing = loaded;
-  stormy.storm = 12s;
-  stormy.faults = {crash, crash, isolate, hand_over, hand_over, slow_link, stall_disk, fill_disk};
-  slow.storm = 8s;
-  slow.faults = {slow_link};
+  stormy.storm = 10s;
+  stormy.faults = {crash,     isolate,   hand_over,  hand_over,
+                   hand_over, slow_link, stall_disk, fill_disk};
+  slow.scenario = Scenario::slow_holds;
   outage.groups = 1;
   outage.scenario = Scenario::long_bucket_outage;
   hanging.scenario = Scenario::hanging_upload;
@@ -536,19 +536,20 @@ Profiles archive_profiles() {
   Plan deposed = quiet_plan(Scenario::deposed_leader);
   deposed.groups = 1;
   deposed.archives = true;
-  return {{"archive",
-           stormy,
-           {"archive restored", "restore from a base", "restore from a sparse log",
-            "restore with trimmed entries", "restore after pruning", "older timeline pruned",
-            "restored node serves", "restored node delivers a confirmed message", "bucket outage",
-            "failed put takes effect", "put takes effect after a crash",
-            "record arrives after a later one", "moments written after a delay",
-            "archive continues with a new coordinator"}},
-          {"archive_on_slow_links", slow, {"entry appended while a cut begins"}},
-          {"archive_in_an_outage", outage, {"long bucket outage", "gap in the archive"}},
-          {"archive_with_a_deposed_leader", deposed, {"hold beside a deposed leader"}},
-          {"archive_with_hanging_reads", hanging, {"upload's reads hang"}},
-          {"archive_with_a_failed_group", failing, {"restore with a failed group"}}};
+  return {
+      {"archive",
+       stormy,
+       {"archive restored", "restore under faults", "restore from a base",
+        "restore from a sparse log", "restore with trimmed entries", "restore after pruning",
+        "older timeline pruned", "restored node serves",
+        "restored node delivers a confirmed message", "bucket outage", "failed put takes effect",
+        "put takes effect after a crash", "record arrives after a later one",
+        "moments written after a delay", "archive continues with a new coordinator"}},
+      {"archive_on_slow_links", slow, {"entry appended while a cut begins"}},
+      {"archive_in_an_outage", outage, {"long bucket outage", "gap in the archive"}},
+      {"archive_with_a_deposed_leader", deposed, {"hold beside a deposed leader"}},
+      {"archive_with_hanging_reads", hanging, {"upload's reads hang"}},
+      {"archive_with_a_failed_group", failing, {"restore with a failed group"}}};
 }
 
 Profiles drill_profiles() {

@@ -152,7 +152,8 @@ class Run {
   void storm(Milliseconds period, bool is_first) {
     const bool changes = is_first && plan_.changes_members;
     world_.faulty = !world_.calm;
-    for (const BootTime end = world_.now() + period; world_.now() < end && !world_.failed();) {
+    for (BootTime end = world_.now() + period; world_.now() < end && !world_.failed();) {
+      if (archive_ && world_.chance(400)) end += archive_->await_moment();
       if (changes) operator_.change();
       if (is_first && plan_.restores_disk) disk_faults_.step();
       if (world_.faulty && (!changes || world_.chance(500))) fault();
@@ -207,6 +208,9 @@ class Run {
         break;
       case Scenario::hanging_upload:
         archive_->play_hanging_upload();
+        break;
+      case Scenario::slow_holds:
+        archive_->play_slow_holds();
         break;
     }
     heal();

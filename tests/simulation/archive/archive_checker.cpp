@@ -46,7 +46,11 @@ void ArchiveChecker::on_created(const SimBucket::Sender& sender, const std::stri
   for (const proto::ArchivedGroup& group : written->moment.record->groups())
     copied += group.exact_from() + group.base().through();
   const bool follows_copy = std::exchange(copied_through_, copied) != copied;
-  if (restores_left_ > 0 && world_.chance(follows_copy ? 250 : 50)) {
+  if (world_.faulty && faulty_restores_left_ > 0 && world_.chance(500)) {
+    --faulty_restores_left_;
+    ++world_.tally["restore under faults"];
+    restore(*written);
+  } else if (restores_left_ > 0 && world_.chance(follows_copy ? 250 : 50)) {
     --restores_left_;
     restore(follows_copy ? *written : any_kept());
   } else if (follows_copy || world_.chance(200)) {

@@ -19,6 +19,7 @@ class ArchiveChecker {
 
   // True if the newest moment includes these entries, by group.
   bool has_archived(const std::vector<raft::Index>& ends) const;
+  const WrittenMoment* newest() const { return moments_.newest(); }
   bool is_kept(std::uint64_t time_ms) const;
   // Restores the newest moment, and another one. REQUIRES: there is a moment.
   void check_restores();
@@ -49,7 +50,7 @@ class ArchiveChecker {
   std::uint64_t copied_through_ = 0;  // changes whenever a group has copied live entries
   bool has_pruned_ = false;
   // These bound the time that a run takes.
-  int restores_left_ = 10, starts_left_ = 1;
+  int restores_left_ = 5, faulty_restores_left_ = 8, starts_left_ = 1;
 };
 
 }  // namespace warren::simulation

@@ -21,34 +21,40 @@ ArchiveOperator::ArchiveOperator(Cluster& cluster, const Workload& workload, Sce
   cluster.committed_logs.emplace(world_);
   cluster.open_bucket = std::bind_front(&SimBucket::connect, &bucket_);
   checker_.emplace(cluster, workload, bucket_, keep_);
-  world_.after(Milliseconds(world_.draw(0, 4'000)), [this] { step(); });
+  world_.after(Milliseconds(world_.draw(200, world_.chance(300) ? 4'000 : 400)),
+               [this] { step(); });
 }
 
 // Small bounds, so that a few seconds of load need states and bases of several objects.
 void ArchiveOperator::configure(Scenario scenario) {
-  cluster_.archive_config = {.object_bytes = world_.draw(1, 16) << 10,
-                             .log_uploads = world_.draw(1, 6),
-                             .copy_uploads = world_.draw(1, 3),
-                             .shared_run_bytes = world_.draw(0, 4) << 10,
-                             .request_bytes = 128,
-                             .state_after_bytes = world_.draw(4, 64) << 10,
-                             .base_after_bytes = world_.draw(16, 256) << 10,
-                             .idle_cut_period = Milliseconds(world_.draw(2'000, 10'000)),
-                             .job_time = Milliseconds(world_.draw(50, 2'000)),
-                             .claim_period = Milliseconds(world_.draw(2'000, 20'000)),
-                             .shortest_keep = keep_,
-                             .on_pause = std::bind_front(&ArchiveOperator::on_hold, this)};
+  cluster_.archive_config = {
+      .object_bytes = world_.draw(1, 16) << 10,
+      .log_uploads = world_.draw(1, 6),
+      .copy_uploads = world_.draw(1, 3),
+      .shared_run_bytes = world_.draw(0, 4) << 10,
+      .request_bytes = 128,
+      .state_after_bytes = world_.draw(4, 64) << 10,
+      .base_after_bytes = world_.draw(16, 256) << 10,
+      .idle_cut_period = Milliseconds(world_.draw(2'000, 10'000)),
+      .job_time = Milliseconds(world_.draw(30, world_.chance(300) ? 2'000 : 150)),
+      .claim_period = Milliseconds(world_.draw(2'000, 20'000)),
+      .shortest_keep = keep_,
+      .on_pause = std::bind_front(&ArchiveOperator::on_hold, this)};
   raft_group::SnapshotConfig& snapshots = cluster_.config.lanes.groups.snapshots;
   snapshots.archive_factor = world_.draw(1, 16);
   if (scenario != Scenario::long_bucket_outage) return;
-  snapshots.archive_factor = 2;
+  // About 4 s of the load. A log that is lost between two records allows no moment at all.
+  snapshots.log_bytes = 16u << 10;
+  snapshots.retain_bytes = 24u << 10;
+  snapshots.archive_factor = 6;
   snapshots.retain_bytes_per_message = 0;
 }
 
 // A request may be lost with its node, so the status decides what to do.
 void ArchiveOperator::step() {
   world_.after(Milliseconds(world_.draw(300, 1'200)), [this] { step(); });
-  if (world_.faulty && !bucket_.is_away() && world_.chance(70))
+  if (world_.faulty && world_.chance(150)) bucket_.begin_trouble(1s);
+  if (world_.faulty && !bucket_.is_away() && world_.chance(40))
     bucket_.begin_outage(Milliseconds(world_.draw(100, world_.chance(300) ? 12'000 : 2'000)));
   const std::vector<NodeId> nodes = cluster_.serving();
   if (nodes.empty()) return;
@@ -98,6 +104,17 @@ bool ArchiveOperator::await_current() {
     if (world_.now() > end) world_.violation("the archive does not become current: " + why);
   }
   return false;
+}
+
+BootTime ArchiveOperator::await_moment() {
+  const BootTime began = world_.now();
+  const WrittenMoment* newest = checker_->newest();
+  while (lull_left_ > 0ms && world_.now() < began + 3s && !world_.failed() &&
+         checker_->newest() == newest) {
+    wait(50ms);
+    lull_left_ -= 50ms;
+  }
+  return world_.now() - began;
 }
 
 void ArchiveOperator::check_recovery() {
@@ -153,6 +170,20 @@ void ArchiveOperator::play_deposed_leader() {
     wait(1s);
     cluster_.intercept = nullptr;
     wait(500ms);
+  }
+}
+
+// One leader learns of each hold late, and appends entries while the others already hold.
+void ArchiveOperator::play_slow_holds() {
+  world_.faulty = true;
+  for (int step = 0; step < 80 && !world_.failed(); ++step, wait(100ms)) {
+    const Process* coordinator = cluster_.leader_of(catalog_group_id);
+    for (GroupId group(1); coordinator != nullptr && group.value <= cluster_.groups; ++group) {
+      const Process* leader = cluster_.leader_of(group);
+      if (leader == nullptr || leader == coordinator) continue;
+      world_.slow_down(coordinator->node(), leader->node(), 100ms);
+      break;
+    }
   }
 }
 

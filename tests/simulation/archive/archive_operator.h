@@ -16,6 +16,8 @@ class ArchiveOperator {
   // REQUIRES: no node has started yet.
   ArchiveOperator(Cluster& cluster, const Workload& workload, Scenario scenario);
 
+  // A lull in a storm, so that the next faults meet an archive that works. Returns its length.
+  BootTime await_moment();
   // The archive must get all that is committed now, and every node must report it as current.
   // REQUIRES: the faults have ended, and every group has its members.
   void check_recovery();
@@ -24,6 +26,7 @@ class ArchiveOperator {
   void play_long_outage();
   void play_deposed_leader();
   void play_hanging_upload();
+  void play_slow_holds();
 
  private:
   void configure(Scenario scenario);
@@ -37,6 +40,7 @@ class ArchiveOperator {
   Cluster& cluster_;
   World& world_;
   const Milliseconds keep_;
+  Milliseconds lull_left_{8000};
   SimBucket bucket_;
   std::optional<ArchiveChecker> checker_;
 };

@@ -26,11 +26,13 @@ class SimBucket::Connection final : public bucket::Bucket,
       cancel();
   }
 
+  // Records are few, and one that arrives late matters most.
   void put(std::string name, std::string bytes, bucket::Finished<void> done) override {
-    request(std::move(done), "put", [&server = server_, sender = sender_, name, bytes] {
+    const auto effect = [&server = server_, sender = sender_, name, bytes] {
       server.put(sender, name, bytes);
       return Result<void>();
-    });
+    };
+    request(std::move(done), "put", effect, name.contains("/records/"));
   }
   void get(std::string name, bucket::Finished<std::string> done) override {
     request(std::move(done), "get", [&server = server_, name] { return server.get(name); });
@@ -48,9 +50,11 @@ class SimBucket::Connection final : public bucket::Bucket,
 
  private:
   template <typename Value, typename Effect>
-  void request(bucket::Finished<Value> done, const char* verb, Effect effect) {
+  void request(bucket::Finished<Value> done, const char* verb, Effect effect,
+               bool is_record = false) {
     World& world = server_.world_;
-    const bool fails = server_.is_away() || (world.faulty && world.chance(15));
+    const bool may_fail = is_record ? world.faulty : server_.is_unsteady();
+    const bool fails = server_.is_away() || (may_fail && world.chance(is_record ? 80 : 30));
     if (fails && world.chance(100)) return done(bucket_failure());
     const std::uint64_t number = ++requests_;
     open_[number] = [done] { done(bucket_failure()); };
@@ -67,7 +71,7 @@ class SimBucket::Connection final : public bucket::Bucket,
     const std::uint64_t us = world.draw(1'000, server_.is_away() ? 1'500'000 : 300'000);
     world.after_us(us, [answer] { answer(bucket_failure()); });
     if (server_.is_away() || world.chance(400)) return;
-    world.after_us(world.draw(0, world.chance(500) ? us : 3'000'000), [&world, verb, effect] {
+    world.after_us(world.draw(0, world.chance(300) ? us : 3'000'000), [&world, verb, effect] {
       ++world.tally[fmt::format("failed {} takes effect", verb)];
       std::ignore = effect();
     });
@@ -75,7 +79,7 @@ class SimBucket::Connection final : public bucket::Bucket,
 
   std::uint64_t latency_us() {
     World& world = server_.world_;
-    return world.draw(200, world.faulty && world.chance(30) ? 600'000 : 12'000);
+    return world.draw(200, server_.is_unsteady() && world.chance(30) ? 600'000 : 12'000);
   }
 
   SimBucket& server_;

@@ -25,14 +25,17 @@ class SimBucket {
 
   explicit SimBucket(World& world) : world_(world) {}
 
-  // Its requests take time, overtake each other, and fail while the world is faulty. A request may
-  // take effect although it fails, also much later, and also after its process has ended.
+  // Its requests take time, overtake each other, and fail at times. A request may take
+  // effect although it fails, also much later, and also after its process has ended.
   std::shared_ptr<bucket::Bucket> connect(Sender sender);
   // It answers within the call and without faults. A write through it is a violation.
   bucket::Bucket& reader() { return reader_; }
 
   void begin_outage(Milliseconds period);  // all requests fail
   bool is_away() const { return world_.now() < away_until_; }
+  // Some requests fail or are slow. If that never ended, hardly a job would succeed under faults.
+  void begin_trouble(Milliseconds period) { unsteady_until_ = world_.now() + period; }
+  bool is_unsteady() const { return world_.now() < unsteady_until_; }
   void put_foreign(const std::string& name);
   const std::map<std::string, std::string>& objects() const { return objects_; }
 
@@ -64,7 +67,7 @@ class SimBucket {
   std::map<std::string, std::string> objects_;
   std::map<std::string, std::size_t> hashes_;  // also of deleted objects
   std::set<std::string> foreign_;
-  BootTime away_until_{};
+  BootTime away_until_{}, unsteady_until_{};
 };
 
 }  // namespace warren::simulation

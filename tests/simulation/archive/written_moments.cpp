@@ -79,6 +79,7 @@ void WrittenMoments::check_cut(const WrittenMoment& written) {
       next_appended = std::min(next_appended, next->appended_at);
   }
   ++world_.tally["moment written"];
+  if (world_.faulty) ++world_.tally["moment written under faults"];
   if (next_appended < all_appended) ++world_.tally["entry appended while a cut begins"];
   const BootTime changed = first_change_after(moment);
   if (changed < all_appended)
