@@ -34,6 +34,8 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 @pytest.fixture
 def fleet(tmp_path: pathlib.Path, request: pytest.FixtureRequest) -> Iterator[Fleet]:
+    if "folder" in request.fixturenames:
+        request.getfixturevalue("folder")  # so that it is deleted only after the nodes have ended
     failed_before = request.session.testsfailed
     with Fleet(tmp_path, size=9) as nodes:
         enable_protocols(nodes.nodes)

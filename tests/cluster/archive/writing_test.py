@@ -60,9 +60,9 @@ def test_an_outage_of_the_folder_is_reported_and_leaves_no_gap(
     one.fill(1)
     archiving.start(one, f"file:{mount}/orders")
     mount.unlink()
+    publish(one, "q1", "3")
     with (following(api(two), "archive_failing", traffic=change),
           following(api(two), "archive_behind", traffic=change)):
-        publish(one, "q1", "3")
         found = await_status(two, lambda found: found["state"] == "behind", changing=True)
         assert str(mount) in found["problem"] and found["lag_ms"] >= GAP_S * 1000
         assert str(mount) in two.ctl("archive_status")
