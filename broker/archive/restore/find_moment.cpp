@@ -96,8 +96,9 @@ Result<Moment> find_moment(bucket::Bucket& bucket, std::optional<std::uint64_t> 
   const auto pair = find_records(reader, until);
   if (!pair) return std::unexpected(pair.error());
   if (!pair->found && pair->later)
-    return no_such_moment(fmt::format("the archive's oldest moment is {}, which is after {}",
-                                      moment_text(pair->later->first_ms), moment_text(until)));
+    return no_such_moment(fmt::format(
+        "the archive's oldest moment is {}, which is after {}. Give a later time to --until",
+        moment_text(pair->later->first_ms), moment_text(until)));
   if (!pair->found)
     return no_such_moment("the archive has no moment, because its first copy is not complete");
   auto record = read_archive_record(reader, *pair->found);
