@@ -87,7 +87,7 @@ void CutTaker::cut(const proto::ReleaseCommitsRequest& request, const Leaders& s
     round->released_at = reactor.now();
     for (const NodeId node : round->nodes)
       wire.ask<ReleaseQuery>(node, request, release_time_limit,
-                             [node, on_reply](auto released) { on_reply(node, released); });
+                             [node, on_reply](const auto& released) { on_reply(node, released); });
   };
   proto::HoldCommitsRequest hold;
   hold.set_number(request.number());

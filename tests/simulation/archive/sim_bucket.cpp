@@ -32,17 +32,17 @@ class SimBucket::Connection final : public bucket::Bucket,
       server.put(sender, name, bytes);
       return Result<void>();
     };
-    request(std::move(done), "put", effect, name.contains("/records/"));
+    request(done, "put", effect, name.contains("/records/"));
   }
   void get(std::string name, bucket::Finished<std::string> done) override {
-    request(std::move(done), "get", [&server = server_, name] { return server.get(name); });
+    request(done, "get", [&server = server_, name] { return server.get(name); });
   }
   void list(std::string prefix, std::string after, bucket::Finished<bucket::Page> done) override {
-    request(std::move(done), "list",
+    request(done, "list",
             [&server = server_, prefix, after] { return server.list(prefix, after); });
   }
   void remove(std::vector<std::string> names, bucket::Finished<void> done) override {
-    request(std::move(done), "delete", [&server = server_, sender = sender_, names] {
+    request(done, "delete", [&server = server_, sender = sender_, names] {
       server.remove(sender, names);
       return Result<void>();
     });
@@ -50,7 +50,7 @@ class SimBucket::Connection final : public bucket::Bucket,
 
  private:
   template <typename Value, typename Effect>
-  void request(bucket::Finished<Value> done, const char* verb, Effect effect,
+  void request(const bucket::Finished<Value>& done, const char* verb, const Effect& effect,
                bool is_record = false) {
     World& world = server_.world_;
     const bool may_fail = is_record ? world.faulty : server_.is_unsteady();

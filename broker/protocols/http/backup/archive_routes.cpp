@@ -127,7 +127,8 @@ awaitable<Response> put_archive(Context& context, Request request) {
 }
 
 awaitable<Response> delete_archive(Context& context, Request) {
-  return answer_when_done(std::bind_front(&ArchiveControl::stop_archive, context.archive));
+  co_return co_await answer_when_done(
+      std::bind_front(&ArchiveControl::stop_archive, context.archive));
 }
 
 awaitable<Response> post_verification(Context& context, Request request) {

@@ -26,7 +26,7 @@ class ArchiveRoutes : public testing::Test {
     Response response;
     boost::asio::io_context io;
     boost::asio::co_spawn(io, route(context, *std::move(request)),
-                          [&](std::exception_ptr, Response r) { response = std::move(r); });
+                          [&](const std::exception_ptr&, Response r) { response = std::move(r); });
     io.run();
     return response;
   }
