@@ -76,7 +76,7 @@ class Process final : private cluster::LevelStore {
 
   cluster::Lanes& lanes() { return backend_.lanes(); }
   archive::Archiver& archiver() { return *archiver_; }  // REQUIRES: Cluster::open_bucket
-  peers::Wire& wire() { return wire_; }
+  SimWire& wire() { return wire_; }
   peers::Receiver& receiver() { return guard_; }
   bool suspects_rollback() const { return standing_.rolled_back; }
   bool is_stranded() const { return standing_.is_stranded; }

@@ -32,6 +32,8 @@ class SimWire final : public peers::Wire {
   bool reaches_leaders(NodeId node) const override { return !refused_for(node); }
   std::optional<BootTime> refused_for(NodeId node) const override;
 
+  BootTime started() const { return started_; }
+
  private:
   void call(const peers::Where& whom, std::string_view method, std::string request,
             Milliseconds time_limit, peers::Replied done) override;

@@ -11,7 +11,7 @@ namespace warren::simulation {
 
 namespace {
 // A leader forgets a follower's report after 2 s, and the report may have been late.
-constexpr Milliseconds oldest_report{2500};
+constexpr Milliseconds report_delay{500}, oldest_report = Milliseconds(2000) + report_delay;
 // Without faults, a follower has continued from the log by then.
 constexpr Milliseconds time_to_follow{1000};
 }  // namespace
@@ -45,7 +45,11 @@ void CatchUpChecker::check_resumed(const peers::SnapshotJob& job, const StagedOn
   World& world = cluster_.world;
   const NodeId node(job.to.node);
   if (held == staged.through) ++world.tally["transfer resumed"];
-  const auto recent = staged.reached.upper_bound(world.now() - oldest_report);
+  BootTime reported = world.now() - oldest_report;
+  // The leader's RollbackGuard holds a process's last messages until the next process has started.
+  if (cluster_.process(node)->wire().started() > reported)
+    reported = std::min<BootTime>(reported, cluster_.down_since(node) - report_delay);
+  const auto recent = staged.reached.upper_bound(reported);
   if (recent == staged.reached.begin() || cluster_.machine(node).lost_writes) return;
   const auto [time, through] = *std::prev(recent);
   if (time < cluster_.down_since(node)) ++world.tally["transfer resumed after a crash"];
