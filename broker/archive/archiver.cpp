@@ -2,10 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <list>
+#include <string_view>
 #include <utility>
 
 #include "broker/archive/writer/claims.h"
 #include "broker/archive/writer/coordinator.h"
+#include "broker/archive/writer/last_moment.h"
 #include "broker/archive/writer/participant.h"
 #include "broker/catalog/level_6.h"
 #include "broker/cluster/lane/lanes.h"
@@ -30,6 +33,13 @@ Result<void> without_outcome(const Result<catalog::Outcome>& outcome) {
   return outcome->error ? Result<void>(std::unexpected(*outcome->error)) : Result<void>();
 }
 
+// Removes the differences between the ways to write one URL.
+std::string plain_url(std::string url) {
+  if (url.ends_with('/')) url.pop_back();
+  if (url.starts_with("file:///")) url.erase(std::string_view("file:").size(), 2);
+  return url;
+}
+
 // `started_ms` is 0 if the order begins a new timeline.
 Result<Setting> ordered_setting(const Config& config, const catalog::Snapshot& catalog,
                                 const StartOrder& order) {
@@ -39,11 +49,11 @@ Result<Setting> ordered_setting(const Config& config, const catalog::Snapshot& c
         "enable_feature_flag all'");
   Setting setting = setting_of(catalog).value_or(Setting());
   if (!std::exchange(setting.halted, {}).empty()) setting.started_ms = 0;
-  if (setting.started_ms != 0 && setting.url != order.url)
+  if (setting.started_ms != 0 && plain_url(setting.url) != plain_url(order.url))
     return bad_order(
         fmt::format("the cluster already has an archive at {}: run 'warrenctl stop_archive' first",
                     setting.url));
-  setting.url = order.url;
+  if (setting.started_ms == 0) setting.url = order.url;
   setting.keep = order.keep.value_or(setting.keep);
   setting.interval = order.interval.value_or(setting.interval);
   if (setting.keep < config.shortest_keep || setting.keep > longest_keep)
@@ -67,6 +77,10 @@ class Archiver::Parts {
 
   void start() {
     participant_.start();
+    around_.wire.answers().on<HurryQuery>(inbox_.to([this](const auto&, const auto& respond) {
+      if (timer_.is_active()) look();
+      respond(coordinator_ ? coordinator_->hurry() : proto::HurryReply());
+    }));
     look();
   }
   void stop() {
@@ -76,6 +90,7 @@ class Archiver::Parts {
   }
   void start_archive(const StartOrder& order, const Done<void>& done);
   void stop_archive(const Done<void>& done);
+  void await_last_moment(const std::function<void()>& done);
   Status status() const { return participant_.status(); }
   const Inbox& inbox() const { return inbox_; }
 
@@ -97,6 +112,7 @@ class Archiver::Parts {
   Number last_number_ = 0;
   std::optional<Coordinator> coordinator_;
   std::optional<BucketClient> starting_;
+  std::list<std::optional<LastMoment>> last_moments_;
   runtime::Timer timer_;
 };
 
@@ -192,13 +208,26 @@ void Archiver::Parts::start_archive(const StartOrder& order, const Done<void>& d
             on_claimed);
 }
 
+void Archiver::Parts::await_last_moment(const std::function<void()>& done) {
+  const Status::State state = status().state;
+  if (state == Status::State::off || state == Status::State::halted) return done();
+  const auto waiting = last_moments_.emplace(last_moments_.end());
+  waiting->emplace(around_, [this, waiting, done] {
+    last_moments_.erase(waiting);
+    done();
+  });
+}
+
 void Archiver::Parts::stop_archive(const Done<void>& done) {
-  define(catalog::DeleteParameter{"", catalog::internal_component, catalog::archive_parameter},
-         [done](Result<void> deleted) {
-           if (!deleted && deleted.error().code == ReplyCode::not_found)
-             deleted.error().text = "the cluster has no archive";
-           done(std::move(deleted));
-         });
+  const auto on_deleted = [done](Result<void> deleted) {
+    if (!deleted && deleted.error().code == ReplyCode::not_found)
+      deleted.error().text = "the cluster has no archive";
+    done(std::move(deleted));
+  };
+  await_last_moment([this, on_deleted] {
+    define(catalog::DeleteParameter{"", catalog::internal_component, catalog::archive_parameter},
+           on_deleted);
+  });
 }
 
 Archiver::Archiver(Config config, Surroundings around)
@@ -221,6 +250,10 @@ void Archiver::start_archive(StartOrder order, Done<void> done) {
 
 void Archiver::stop_archive(Done<void> done) {
   parts_->inbox().to(std::bind_front(&Parts::stop_archive, parts_.get()))(std::move(done));
+}
+
+void Archiver::await_last_moment(std::function<void()> done) {
+  parts_->inbox().to(std::bind_front(&Parts::await_last_moment, parts_.get()))(std::move(done));
 }
 
 Status Archiver::status() const {

@@ -46,11 +46,14 @@ class Archiver {
 
   void start();  // once the lanes are loaded
   void stop();   // before the lanes stop
+  // Waits for up to 3 s until a running archive has everything that is confirmed now.
+  void await_last_moment(std::function<void()> done);
 
   // Starts an archive, or changes the one that runs at that URL. It fails unless every reachable
   // node can use the bucket. An operator's mistake is precondition_failed.
   void start_archive(StartOrder order, Done<void> done);
-  // The objects stay in the bucket. Fails with not_found if there is no archive.
+  // Awaits a last moment. The objects stay in the bucket. Fails with not_found if there is no
+  // archive.
   void stop_archive(Done<void> done);
   Status status() const;  // of the whole cluster, as this node has last heard it; cheap
 

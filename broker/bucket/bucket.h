@@ -6,11 +6,16 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/base/result.h"
 
 namespace warren::bucket {
+
+// A folder takes other objects only while it has one with this prefix. Otherwise they would land on
+// the local disk, and count as stored, while a shared folder is not mounted.
+inline constexpr std::string_view anchor_prefix = "timelines/";
 
 struct ObjectInfo {
   std::string name;

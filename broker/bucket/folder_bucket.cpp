@@ -95,6 +95,11 @@ Result<void> FolderBucket::check_parent() const {
   return folder_error(root_.parent_path());
 }
 
+Result<void> FolderBucket::check_anchor(const std::string& name) const {
+  if (name.starts_with(anchor_) || access((root_ / anchor_).c_str(), X_OK) == 0) return {};
+  return folder_error(root_ / anchor_);
+}
+
 // A folder that vanishes is left to the caller's next step, which fails likewise.
 Result<void> FolderBucket::make_folders(const fs::path& relative) const {
   fs::path path = root_.parent_path();
@@ -108,6 +113,7 @@ Result<void> FolderBucket::make_folders(const fs::path& relative) const {
 
 Result<void> FolderBucket::put(const std::string& name, std::string_view bytes, const Call& call) {
   Result<void> done = check_parent();
+  if (done) done = check_anchor(name);
   if (done) done = make_folders(temporary_folder);
   if (!done) return done;
   remove_stale_files();
@@ -119,7 +125,7 @@ Result<void> FolderBucket::put(const std::string& name, std::string_view bytes, 
   if (call.stop.stop_requested()) done = folder_error(temporary, ECANCELED);
   if (done) done = move_into_place(temporary, name);
   if (!done) unlink(temporary.c_str());
-  return done;
+  return done ? check_anchor(name) : done;
 }
 
 Result<void> FolderBucket::move_into_place(const fs::path& temporary,

@@ -14,7 +14,9 @@ namespace warren::bucket {
 class FolderBucket : public BlockingBucket {
  public:
   // `root` is absolute, without a slash at its end. The first put creates it, but not its parent.
-  explicit FolderBucket(std::filesystem::path root) : root_(std::move(root)) {}
+  // `anchor` is a folder in it, without which only names below that folder can be written.
+  explicit FolderBucket(std::filesystem::path root, std::string_view anchor = "")
+      : root_(std::move(root)), anchor_(anchor) {}
 
   Result<void> put(const std::string& name, std::string_view bytes, const Call& call) override;
   Result<std::string> get(const std::string& name, const Call& call) override;
@@ -23,6 +25,7 @@ class FolderBucket : public BlockingBucket {
 
  private:
   Result<void> check_parent() const;
+  Result<void> check_anchor(const std::string& name) const;
   Result<void> make_folders(const std::filesystem::path& relative) const;
   Result<void> move_into_place(const std::filesystem::path& temporary,
                                const std::string& name) const;
@@ -31,6 +34,7 @@ class FolderBucket : public BlockingBucket {
                     const Call& call, Page& page) const;
 
   const std::filesystem::path root_;
+  const std::string anchor_;
   std::atomic<Deadline> next_sweep_{};
 };
 

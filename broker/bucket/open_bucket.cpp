@@ -34,7 +34,7 @@ Opened open_folder(const std::string& url, std::string_view rest) {
   if (!encoded) return invalid_url("has a '%' without two hexadecimal digits: write it as %25");
   const std::string path = encoded->decode();
   if (!is_plain_path(std::string_view(path).substr(1))) return invalid_url_path();
-  return std::make_shared<PooledBucket>(url, std::make_shared<FolderBucket>(path));
+  return std::make_shared<PooledBucket>(url, std::make_shared<FolderBucket>(path, anchor_prefix));
 }
 
 Opened open_s3(const std::string& url, std::string_view rest, const config::S3Settings& s3) {

@@ -10,6 +10,8 @@ namespace warren::archive {
 
 namespace {
 
+static_assert(claims_prefix == bucket::anchor_prefix);
+
 std::unexpected<Error> claim_is_missing() {
   return fail(ReplyCode::precondition_failed,
               "the archive is not at its URL. All nodes must see the same bucket or shared folder: "

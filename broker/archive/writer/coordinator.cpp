@@ -57,6 +57,14 @@ void Coordinator::set_setting(const Setting& setting) {
     work_.prune.due_at = std::min<BootTime>(work_.prune.due_at, now() + prune_period(setting_));
 }
 
+proto::HurryReply Coordinator::hurry() {
+  proto::HurryReply reply;
+  reply.set_now(stamp());
+  if (progress_) reply.set_archived_until(progress_->summary().unchanged_until());
+  tick();
+  return reply;
+}
+
 std::uint64_t Coordinator::stamp() const {
   const Stamp wall(inbox_.reactor().wall_ms());
   const auto* group = with_.around.lanes.of(catalog_group_id).groups().find(catalog_group_id);

@@ -32,6 +32,7 @@ class Coordinator {
 
   const Timeline& timeline() const { return with_.timeline; }
   void set_setting(const Setting& setting);
+  proto::HurryReply hurry();
 
  private:
   // The work that is under way, and when it is due again.

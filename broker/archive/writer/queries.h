@@ -20,6 +20,9 @@ struct ReleaseQuery : peers::Query<proto::ReleaseCommitsRequest, proto::ReleaseC
 struct UploadQuery : peers::Query<proto::UploadRequest, proto::UploadReply> {
   static constexpr std::string_view method = "/warren.proto.Archiving/Upload";
 };
+struct HurryQuery : peers::Query<proto::HurryRequest, proto::HurryReply> {
+  static constexpr std::string_view method = "/warren.proto.Archiving/Hurry";
+};
 struct CheckBucketQuery : peers::Query<proto::CheckBucketRequest, proto::CheckBucketReply> {
   static constexpr std::string_view method = "/warren.proto.Archiving/CheckBucket";
 };

@@ -1,6 +1,9 @@
 #include "broker/node/backup/node_archive.h"
 
+#include <chrono>
 #include <functional>
+#include <future>
+#include <memory>
 #include <utility>
 
 #include "broker/cluster/membership/node_status.h"
@@ -35,7 +38,14 @@ void NodeArchive::start(service::Backend& backend, peers::Wire& wire) {
 
 void NodeArchive::stop() {
   verifier_.cancel();
-  if (is_running_.exchange(false)) archiver_->stop();
+  if (!is_running_.exchange(false)) return;
+  if (node_status_.serving && archiver_->status().state != archive::Status::State::off) {
+    constexpr std::chrono::seconds time_limit{4};  // in case its reactor hangs
+    const auto archived = std::make_shared<std::promise<void>>();
+    archiver_->await_last_moment([archived] { archived->set_value(); });
+    archived->get_future().wait_for(time_limit);
+  }
+  archiver_->stop();
 }
 
 // Without a catalog, the node would report that there is no archive.

@@ -2,12 +2,14 @@
 
 import os
 import pathlib
+import shutil
 import time
 from collections.abc import Iterable
 
 import archiving
 import injected_bug
 import pytest
+import timing
 from archive_figures import metrics
 from archiving import (
     REFUSED,
@@ -47,6 +49,45 @@ def test_the_first_copy_has_only_the_live_messages(
     assert sum(size for size, _ in files_in(folder).values()) < 20 * MIB
     restore(node, url)
     assert (node.bodies("q1"), node.bodies("busy")) == ("0123", "")
+
+
+@pytest.mark.parametrize("ending", ["stop_archive", "one node", "three nodes"])
+def test_a_planned_stop_archives_the_last_changes(fleet: Fleet, url: str, ending: str) -> None:
+    count = 1 if ending == "one node" else 3
+    nodes, copy = fleet.start(count, founders=count), fleet.nodes[3]
+    nodes[0].fill(1)
+    archiving.start(nodes[0], url)
+    nodes[0].ctl("start_archive", "--interval", "60s", url + "/")
+    time.sleep(1.5)  # until the coordinator has the new interval
+    publish(nodes[0], "q1", "3")
+    if ending == "stop_archive":
+        nodes[-1].ctl("stop_archive")
+        archiving.lose(nodes)
+    else:
+        for node in nodes:
+            node.process.terminate()
+        assert [node.process.wait(timing.HANG_S) for node in nodes] == [0] * count
+    restore(copy, url)
+    assert copy.bodies("q1") == "0123"
+
+
+def test_nothing_is_written_below_an_empty_mount_point(
+        fleet: Fleet, folder: pathlib.Path) -> None:
+    [source], copy = fleet.start(1, founders=1), fleet.nodes[1]
+    source.fill(1)
+    url = f"file:{folder}/orders"
+    archiving.start(source, url)
+    away = folder.rename(folder.with_name("away"))
+    folder.mkdir()
+    publish(source, "q1", "3")
+    await_status(source, lambda found: found["problem"], changing=True)
+    assert not files_in(folder)
+    shutil.rmtree(folder)
+    away.rename(folder)
+    await_moment(source)
+    source.kill()
+    restore(copy, url)
+    assert copy.bodies("q1") == "0123"
 
 
 def test_an_outage_of_the_folder_is_reported_and_leaves_no_gap(

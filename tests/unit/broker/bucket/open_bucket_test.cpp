@@ -15,9 +15,17 @@ Result<std::shared_ptr<Bucket>> open_with(const std::string& url, config::S3Sett
 TEST(OpenBucket, AFolderHasSeveralSpellings) {
   const ScratchFolder scratch;
   const std::string parent = scratch.path;
-  ASSERT_TRUE(put(*open_with("file:" + parent + "/my archive").value(), "a"));
-  EXPECT_TRUE(std::filesystem::exists(scratch.path / "my archive/a"));
-  EXPECT_EQ(get(*open_with("file://" + parent + "/my%20archive/").value(), "a"), "x");
+  ASSERT_TRUE(put(*open_with("file:" + parent + "/my archive").value(), "timelines/a"));
+  EXPECT_TRUE(std::filesystem::exists(scratch.path / "my archive/timelines/a"));
+  EXPECT_EQ(get(*open_with("file://" + parent + "/my%20archive/").value(), "timelines/a"), "x");
+}
+
+TEST(OpenBucket, AnEmptyMountPointTakesNoObjects) {
+  const ScratchFolder scratch;
+  const std::string mount_point = scratch.path;
+  for (const std::string& root : {mount_point, mount_point + "/archive"})
+    EXPECT_FALSE(put(*open_with("file:" + root).value(), "a/log/b"));
+  EXPECT_TRUE(std::filesystem::is_empty(scratch.path));
 }
 
 TEST(OpenBucket, RefusesAUrlWithoutRepeatingIt) {

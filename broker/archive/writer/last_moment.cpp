@@ -1,0 +1,45 @@
+#include "broker/archive/writer/last_moment.h"
+
+#include <utility>
+
+#include "broker/cluster/lane/lanes.h"
+#include "broker/runtime/log.h"
+
+namespace warren::archive {
+
+namespace {
+constexpr Milliseconds last_moment_time_limit{3000}, hurry_time_limit{500}, hurry_period{50};
+}  // namespace
+
+LastMoment::LastMoment(const Surroundings& around, std::function<void()> done)
+    : around_(around),
+      done_(std::move(done)),
+      inbox_(around.lanes.of(catalog_group_id).reactor()),
+      retry_(inbox_.reactor()),
+      deadline_(inbox_.reactor()) {
+  deadline_.start(last_moment_time_limit, inbox_.to([done = done_] {
+    runtime::log_warning(
+        "the archive may lack the latest changes, because it got no last moment in time. "
+        "'warrenctl "
+        "verify_archive URL' shows its newest moment");
+    done();
+  }));
+  ask();
+}
+
+void LastMoment::ask() {
+  const NodeId leader =
+      around_.lanes.of(catalog_group_id).sessions().leaders().of(catalog_group_id);
+  if (!leader) return on_reply(std::nullopt);
+  around_.wire.ask<HurryQuery>(leader, {}, hurry_time_limit,
+                               inbox_.to(std::bind_front(&LastMoment::on_reply, this)));
+}
+
+void LastMoment::on_reply(const std::optional<proto::HurryReply>& reply) {
+  if (reply && wanted_ == 0) wanted_ = reply->now();
+  if (reply && wanted_ != 0 && reply->archived_until() > wanted_)
+    return std::function<void()>(done_)();
+  retry_.start(hurry_period, [this] { ask(); });
+}
+
+}  // namespace warren::archive

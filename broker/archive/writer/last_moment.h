@@ -1,0 +1,32 @@
+// LastMoment: waits briefly until the archive has everything that is confirmed now, and asks the
+// coordinator not to wait for its interval. Lives on the catalog's reactor.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "broker/archive/archiver.h"
+#include "broker/archive/writer/inbox.h"
+#include "broker/archive/writer/queries.h"
+#include "broker/runtime/timer.h"
+
+namespace warren::archive {
+
+class LastMoment {
+ public:
+  // `done` is also called after a failure, which is logged. It may destroy this object.
+  LastMoment(const Surroundings& around, std::function<void()> done);
+
+ private:
+  void ask();
+  void on_reply(const std::optional<proto::HurryReply>& reply);
+
+  const Surroundings& around_;
+  const std::function<void()> done_;
+  std::uint64_t wanted_ = 0;  // by the catalog's time
+  Inbox inbox_;
+  runtime::Timer retry_, deadline_;
+};
+
+}  // namespace warren::archive
