@@ -19,6 +19,7 @@ from warren_cluster import wait_until
 
 URL = "s3://shop/orders"
 UNTIL = "2027-01-05T09:30:00Z"
+LOGGED_TIME = "2027-01-05 11:30:00.123456+02:00"
 ARCHIVE = {"archive": {"url": URL}}
 RESTORE = {"restore": {"url": URL, "until": UNTIL}}
 S3 = {"s3": {"endpoint": "https://s3.example.com", "region": "west-1", "secretName": "keys",
@@ -173,6 +174,7 @@ def test_a_restore_has_time_and_no_pod_bootstraps_meanwhile(render, replicas):  
 
 @pytest.mark.parametrize(("pod", "until", "flags"), [
     ("warren-0", UNTIL, ["--restore-archive", URL, "--until", UNTIL]),
+    ("warren-0", LOGGED_TIME, ["--restore-archive", URL, "--until", *LOGGED_TIME.split()]),
     ("warren-0", "", ["--restore-archive", URL]),
     ("warren-1", UNTIL, []),
     ("warren-10", UNTIL, []),

@@ -50,9 +50,10 @@ TEST(Units, AMomentIsAnAgeOrATimeInUtc) {
   EXPECT_EQ(moment_ms_of("2h", now_ms), 2'800'000);
   EXPECT_EQ(moment_ms_of("7d", now_ms), 0);
   EXPECT_EQ(moment_ms_of("2023-11-14T22:13:20Z", now_ms), 1'700'000'000'000);
+  EXPECT_EQ(moment_ms_of("2023-11-14 23:13:20.5+01:00", now_ms), 1'700'000'000'500);
   EXPECT_EQ(moment_ms_of(utc_time_text(1'700'000'000'007), now_ms), 1'700'000'000'007);
   for (const char* text : {"", "5", "1M", "2030-02-30T00:00:00Z", "2030-01-31T12:00:00",
-                           "2030-01-31T12:00:00.5Z", "1969-12-31T23:59:59Z"})
+                           "2030-01-31T12:00:00.Z", "1969-12-31T23:59:59Z"})
     EXPECT_FALSE(moment_ms_of(text, now_ms)) << text;
 }
 
