@@ -42,6 +42,18 @@ std::string moment_text(std::uint64_t ms) {
   return utc_time_text(static_cast<std::int64_t>(ms));
 }
 
+// A future time would select the newest moment. It is usually a local time that was typed with Z.
+Result<void> check_not_in_future(std::optional<std::uint64_t> until_ms) {
+  constexpr std::uint64_t clock_tolerance_ms = 5000;
+  const std::uint64_t now_ms = runtime::wall_ms_now();
+  if (until_ms.value_or(0) <= now_ms + clock_tolerance_ms) return {};
+  return fail(
+      ReplyCode::precondition_failed,
+      fmt::format("--until {} is in the future: it is now {} (UTC). Write a local time with "
+                  "its offset, such as +02:00 instead of Z, or omit --until for the newest moment",
+                  moment_text(until_ms.value_or(0)), moment_text(now_ms)));
+}
+
 Error store_error(const storage::OpenError& error) {
   return {ReplyCode::internal_error, storage::text_of(error)};
 }
@@ -72,7 +84,8 @@ class StoreRestore {
     if (!port) return std::unexpected(port.error());
     if (auto own = (*port)->probe(); !own || *own) return own;
     announce("looking for the moment in " + without_uri_secrets(order_.url));
-    return source.find_moment(until_ms)
+    return check_not_in_future(until_ms)
+        .and_then([&] { return source.find_moment(until_ms); })
         .and_then([&](const archive::Moment& moment) { return copy(source, moment); })
         .and_then([&] { return (*port)->probe(); });
   }
@@ -227,7 +240,9 @@ Result<config::Settings> restore_node(const config::Settings& settings, const Re
   if (!order.until.empty() && !until_ms)
     return fail(
         ReplyCode::syntax_error,
-        fmt::format("--until '{}' is not a time in UTC such as 2027-01-05T09:30:00Z", order.until));
+        fmt::format(
+            "--until '{}' is not a time such as 2027-01-05T09:30:00Z or 2027-01-05T11:30:00+02:00",
+            order.until));
   const std::string request =
       without_uri_secrets(order.url) + (until_ms ? " until " + moment_text(*until_ms) : "");
   const auto directory = RestoreDirectory::begin(settings.data_dir, request);

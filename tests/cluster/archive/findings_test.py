@@ -70,13 +70,20 @@ def test_an_archive_that_has_lost_its_claim_fails_until_it_is_started_again(
     node.ctl("verify_archive")
 
 
+def test_an_excessive_duration_is_refused_with_its_range(fleet: Fleet, url: str) -> None:
+    node = fleet.nodes[0].start().ready()
+    for option, longest in ("--keep", "100 years"), ("--interval", "60 seconds"):
+        assert longest in node.ctl("start_archive", option, "99999999999d", url,
+                                   code=archiving.REFUSED)
+
+
 def test_the_links_of_a_restored_cluster_are_resumed(fleet: Fleet, url: str) -> None:
     source, copy = fleet.nodes[:2]
-    archiving.start(source.start().ready(), url)
+    archiving.start(source.start().ready(), url, "--keep", "1h")
     source.kill()
     moment = time_text(restore(copy, url))
     with following(api(copy), "links_paused", moment) as finding:
         assert f"Restored to: {moment}" in copy.ctl("status")
         finding.run_commands()
     assert "DELETE /api/warren/archive/paused-links: requested" in copy.log()
-    assert f"start archive '{url}': done" in source.log()
+    assert f"start archive '{url}', keep 3600000 ms, interval 100 ms: done" in source.log()

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "broker/archive/state_name.h"
+#include "broker/base/utc_time.h"
 #include "broker/catalog/internal_parameters.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/audit.h"
@@ -27,6 +28,7 @@
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/routes.h"
+#include "broker/runtime/system_clock.h"
 #include "broker/service/audit/actions.h"
 #include "broker/service/audit/audit_log.h"
 
@@ -109,6 +111,13 @@ awaitable<Response> get_archive(Context& context, Request request) {
                                        {"restored_ms", unless_unset(restored_ms.value_or(0))}}};
 }
 
+std::string start_audit_text(const archive::StartOrder& order) {
+  std::string text = "start archive " + service::quoted_name(order.url);
+  if (order.keep) text += fmt::format(", keep {} ms", order.keep->count());
+  if (order.interval) text += fmt::format(", interval {} ms", order.interval->count());
+  return text;
+}
+
 awaitable<Response> put_archive(Context& context, Request request) {
   const auto fields = archive_fields(request, {"keep_ms", "interval_ms"});
   if (!fields) co_return fields.error();
@@ -121,8 +130,7 @@ awaitable<Response> put_archive(Context& context, Request request) {
       std::bind_front(&ArchiveControl::start_archive, context.archive, order));
   // A refused URL is not logged, because it may contain credentials.
   if (response.status == 204)
-    service::log_audit(actor_of(request), "start archive " + service::quoted_name(order.url),
-                       "done");
+    service::log_audit(actor_of(request), start_audit_text(order), "done");
   co_return response;
 }
 
@@ -134,6 +142,15 @@ awaitable<Response> delete_archive(Context& context, Request) {
 awaitable<Response> post_verification(Context& context, Request request) {
   const auto fields = archive_fields(request, {"until_ms"});
   if (!fields) co_return fields.error();
+  // A future time would select the newest moment. It is usually a local time that was typed with Z.
+  constexpr std::int64_t clock_tolerance_ms = 5000;
+  const std::int64_t until_ms = json_util::integer_at(*fields, "until_ms");
+  const auto now_ms = static_cast<std::int64_t>(runtime::wall_ms_now());
+  if (until_ms > now_ms + clock_tolerance_ms)
+    co_return bad_request(
+        fmt::format("{} is in the future: it is now {} (UTC). Check the time zone, or omit the "
+                    "time for the newest moment",
+                    utc_time_text(until_ms), utc_time_text(now_ms)));
   std::string url = json_util::text_at(*fields, "url");
   if (url.empty()) {
     const Result<archive::Status> status = context.archive->status();

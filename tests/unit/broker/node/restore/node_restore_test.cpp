@@ -8,10 +8,12 @@
 #include <map>
 #include <string>
 
+#include "broker/base/utc_time.h"
 #include "broker/catalog/level_6.h"
 #include "broker/node/restore/other_nodes.h"
 #include "broker/node/restore/restore_directory.h"
 #include "broker/peers/grpc/peers.h"
+#include "broker/runtime/system_clock.h"
 #include "storage/group_log.h"
 #include "storage/identity.h"
 
@@ -112,6 +114,26 @@ TEST_F(NodeRestore, TheSameRestoreAgainReadsAndChangesNothing) {
   EXPECT_TRUE(restore("1970-01-01T00:00:05.000Z"));
   EXPECT_EQ(requests.size(), 1u);
   EXPECT_EQ(files(), before);
+}
+
+TEST_F(NodeRestore, AFutureTimeIsRefusedUnlessClocksMayDifferByThatMuch) {
+  const auto now_ms = static_cast<std::int64_t>(runtime::wall_ms_now());
+  EXPECT_THAT(restore(utc_time_text(now_ms + 1'800'000)), fails_with("in the future: it is now 2"));
+  EXPECT_TRUE(requests.empty());
+  EXPECT_TRUE(check_no_unfinished_restore(data));
+  EXPECT_TRUE(restore(utc_time_text(now_ms + 5000)));
+}
+
+// The clock may have been set back since the restore.
+TEST_F(NodeRestore, ACompletedRestoreStartsEvenIfItsTimeIsInTheFuture) {
+  {
+    const auto directory = RestoreDirectory::begin(data, "file:/a until 2999-01-01T00:00:00.000Z");
+    ASSERT_TRUE(directory);
+    ASSERT_TRUE(storage::Database::open(data / "store.restoring", {}).value()->set_version(6));
+    ASSERT_TRUE((*directory)->finish());
+  }
+  EXPECT_TRUE(restore("2999-01-01T00:00:00Z"));
+  EXPECT_TRUE(requests.empty());
 }
 
 TEST_F(NodeRestore, AnotherRestoreIsRefusedAndChangesNothing) {

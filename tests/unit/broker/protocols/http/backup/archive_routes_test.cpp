@@ -9,6 +9,7 @@
 #include "broker/catalog/internal_parameters.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/router.h"
+#include "broker/runtime/system_clock.h"
 #include "tests/unit/broker/protocols/http/fake_context.h"
 
 namespace warren::http {
@@ -101,6 +102,19 @@ TEST_F(ArchiveRoutes, AVerificationDefaultsToTheClustersArchiveAndNeedsNoQuorum)
   EXPECT_EQ(ask("POST", "/verification", R"({"url":"file:/a","until_ms":5})").status, 202u);
   EXPECT_THAT(fake.verified, testing::ElementsAre(testing::Pair("file:/own", std::nullopt),
                                                   testing::Pair("file:/a", 5u)));
+}
+
+TEST_F(ArchiveRoutes, AFutureTimeIsRefusedUnlessClocksMayDifferByThatMuch) {
+  const auto verify_in = [this](std::uint64_t ms) {
+    const boost::json::object body{{"url", "file:/a"}, {"until_ms", runtime::wall_ms_now() + ms}};
+    return ask("POST", "/verification", boost::json::serialize(body));
+  };
+  const Response refused = verify_in(1'800'000);
+  EXPECT_EQ(refused.status, 400u);
+  EXPECT_THAT(json_util::text_at(refused.body, "reason"),
+              testing::HasSubstr("in the future: it is now 2"));
+  EXPECT_TRUE(fake.verified.empty());
+  EXPECT_EQ(verify_in(5000).status, 202u);
 }
 
 TEST_F(ArchiveRoutes, ResumingDeletesTheMarkOfARestoredCluster) {
