@@ -60,7 +60,7 @@ PAGES = {
         Run(1, "start_archive", varies=VARYING),
         Run(2, "archive_status", varies=VARYING, eventually=True),
         Run(3, "verify_archive", varies=VARYING, progress=PROGRESS),
-        Run(1, "stop_archive"),
+        Run(1, "stop_archive", varies=VARYING),
     ],
     "operate/undo-purge.md": [
         purge_by_mistake,

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <boost/json/object.hpp>
+#include <cctype>
 #include <utility>
 #include <vector>
 
@@ -46,14 +48,18 @@ void add_gap_lines(const json::value& answer, std::vector<std::string>& lines) {
                                 utc_time_at(gap, "from_ms"), utc_time_at(gap, "to_ms")));
 }
 
+std::string archive_setting_text(const json::value& status) {
+  return fmt::format("URL: {}\nKeep: {}\nInterval: {}", cell_text(at(status, "url")),
+                     duration_text(integer_at(status, "keep_ms")),
+                     duration_text(integer_at(status, "interval_ms")));
+}
+
 std::string archive_status_text(const json::value& status) {
   std::vector<std::string> lines{"State: " + display_text(status, "state")};
   if (display_text(status, "state") != "off") {
     if (const std::string problem = json_util::text_at(status, "problem"); !problem.empty())
       lines.push_back("Problem: " + problem);
-    lines.push_back(fmt::format("URL: {}\nKeep: {}\nInterval: {}", cell_text(at(status, "url")),
-                                duration_text(integer_at(status, "keep_ms")),
-                                duration_text(integer_at(status, "interval_ms"))));
+    lines.push_back(archive_setting_text(status));
     lines.push_back(integer_at(status, "newest_ms") == 0
                         ? "No moment can be restored yet"
                         : fmt::format("Oldest moment: {}\nNewest moment: {}",
@@ -86,9 +92,15 @@ int run_start_archive(const Options& options) {
   for (const std::string name : {"keep", "interval"}) {
     const auto given = options.value("--" + name);
     if (!given) continue;
+    // A number without a unit would mean milliseconds, and so prune nearly everything.
+    if (given->empty() || std::isalpha(static_cast<unsigned char>(given->back())) == 0)
+      return report_usage(fmt::format("--{}: '{}' needs a unit: ms, s, m, h, d or w, as in {}",
+                                      name, *given, name == "keep" ? "7d" : "1s"));
     const auto ms = duration_ms_of(*given);
     if (!ms) return report_usage(fmt::format("--{}: {}", name, ms.error()));
-    body[name + "_ms"] = *ms;
+    // The node refuses this too, and names the option's range instead of the JSON field's.
+    constexpr std::int64_t thousand_years_ms = 365'000 * 86'400'000LL;
+    body[name + "_ms"] = std::min(*ms, thousand_years_ms);
   }
   if (const int code = put(options, archive_route, body)) return code;
   say(options, fmt::format("Archiving to {}. 'warrenctl archive_status' shows what can be restored",
@@ -97,8 +109,12 @@ int run_start_archive(const Options& options) {
 }
 
 int run_stop_archive(const Options& options) {
+  const json::value status = peek(options, archive_route);
   if (const int code = erase(options, archive_route, {"this cluster has no archive"})) return code;
-  say(options, "The archive is stopped. Its objects stay in the bucket");
+  say(options, "The archive is stopped. Its objects are not deleted");
+  if (!at(status, "url").is_null())
+    say(options, archive_setting_text(status) +
+                     "\nA new start has the defaults, unless you repeat --keep and --interval");
   return exit_ok;
 }
 
@@ -149,8 +165,9 @@ int run_verify_archive(const Options& options) {
   if (const auto until = options.value("--until")) {
     const auto ms = parse_utc_time(*until);
     if (!ms)
-      return report_usage(
-          fmt::format("--until: '{}' is not a time such as 2030-01-31T12:00:00Z", *until));
+      return report_usage(fmt::format(
+          "--until: '{}' is not a time such as 2027-01-05T09:30:00Z or 2027-01-05T11:30:00+02:00",
+          *until));
     body["until_ms"] = *ms;
   }
   const Answer started = post(options, verification_route, body);
@@ -186,14 +203,14 @@ constexpr Command archive_table[] = {
      "", 0, 0, run_archive_status},
     {"verify_archive",
      Help("Reads and checks every object that a restore from an archive needs",
-          "--until 2030-01-31T12:00:00Z s3://backups/orders",
+          "--until 2027-01-05T09:30:00Z s3://backups/orders",
           "The node reads the bucket with its own settings. Without URL, it verifies the cluster's "
           "archive. It exits with 65 if the moment cannot be restored. Earlier gaps are listed, "
           "but do not fail the check."),
      "[--until TIME] [--cancel] [URL]", 0, 1, run_verify_archive},
     {"stop_archive",
      Help("Stops the archive", "",
-          "Its objects stay in the bucket and can be restored, but are no longer pruned."),
+          "Its objects are kept and can be restored, but are no longer pruned."),
      "", 0, 0, run_stop_archive, Prints::nothing},
     {"resume_links",
      Help("Starts the shovels and federation links of a cluster that was restored from an archive",

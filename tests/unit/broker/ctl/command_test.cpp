@@ -137,6 +137,36 @@ TEST_F(Commands, StartArchiveTakesDurations) {
   EXPECT_EQ(context.fake_archive.orders[0].interval, Milliseconds(500));
 }
 
+TEST_F(Commands, StartArchiveRefusesADurationWithoutAUnit) {
+  Options start = options("start_archive", {"file:/a"});
+  for (const char* option : {"--keep", "--interval"})
+    for (const char* value : {"604800", "1h30", ""}) {
+      start.given = {{option, value}};
+      run(start, exit_usage);
+      EXPECT_TRUE(error.contains("needs a unit")) << error;
+    }
+  EXPECT_TRUE(context.fake_archive.orders.empty());
+}
+
+TEST_F(Commands, StartArchiveLeavesAnExcessiveDurationToTheArchiver) {
+  context.fake_archive.outcome = fail(ReplyCode::precondition_failed, "at most 100 years");
+  Options start = options("start_archive", {"file:/a"});
+  start.given = {{"--keep", "99999999999d"}};
+  run(start, exit_data);
+  EXPECT_TRUE(error.contains("at most 100 years")) << error;
+  EXPECT_GT(context.fake_archive.orders.at(0).keep, std::chrono::years(101));
+}
+
+TEST_F(Commands, StopArchivePrintsWhatANewStartMustRepeat) {
+  context.fake_archive.present = archive::Status{.state = archive::Status::State::current,
+                                                 .url = "file:/a",
+                                                 .keep_ms = 2'592'000'000,
+                                                 .interval_ms = 500};
+  const std::string text = run(options("stop_archive"));
+  EXPECT_TRUE(text.contains("\nURL: file:/a\nKeep: 30d\nInterval: 500ms\n")) << text;
+  EXPECT_FALSE(text.contains("bucket")) << text;
+}
+
 TEST_F(Commands, ArchiveStatusPrintsTimesThatUntilAccepts) {
   EXPECT_EQ(run(options("archive_status")), "State: off\n");
   context.fake_archive.present = archive::Status{.state = archive::Status::State::behind,
