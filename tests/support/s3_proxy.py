@@ -18,6 +18,7 @@ import timing
 from certificates import Pair
 
 PIECE_BYTES = 64 << 10  # of an upload with a limited rate
+CHECKSUM = "x-amz-checksum-crc32c"
 OWN_HEADERS = ("connection", "content-length", "expect", "transfer-encoding")
 
 
@@ -88,7 +89,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif fault is Fault.FULL and is_upload:
             self.fail(507, "QuotaExceeded", "The bucket is full.")
         elif is_upload and proxy.discarded and re.search(proxy.discarded, self.path):
-            self.respond(200, [], b"")
+            # As Amazon S3 and Garage do. Otherwise the node adds an MD5 checksum.
+            self.respond(200, [(CHECKSUM, self.headers.get(CHECKSUM, ""))], b"")
         else:
             self.upstream.request(self.command, self.path, body or None, {
                 name: value for name, value in self.headers.items() if name.lower() != "expect"})

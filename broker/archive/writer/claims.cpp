@@ -16,7 +16,7 @@ std::unexpected<Error> claim_is_missing() {
   return fail(ReplyCode::precondition_failed,
               "the archive is not at its URL. All nodes must see the same bucket or shared folder: "
               "check the settings and the mount. If it was deleted, run 'warrenctl stop_archive' "
-              "and start it again");
+              "and start it again, with the same --keep and --interval");
 }
 
 void list_claims(BucketClient& bucket, std::uint64_t cluster_id, const ClusterIds& former_ids,

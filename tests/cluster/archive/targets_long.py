@@ -39,30 +39,28 @@ def age_s(node: Node) -> float:
     return (archiving.now_ms() - (archiving.status(node)["newest_ms"] or 0)) / 1000
 
 
-def measure_clients(nodes: list[Node], figures: dict[str, list[float]]) -> None:
-    with sampling(lambda: age_s(nodes[0])) as ages:
-        with sampling(lambda: max(map(memory_mib, nodes))) as memory:
-            figures["rate"].append(load(nodes, SECONDS)["consumed_per_second"])
-        saturated = len(ages)
-        confirm = load(nodes, SECONDS, RATE)["confirm"]
-    figures["memory"].append(max(memory))
-    figures["ages at full load"] += ages[:saturated]
-    figures["ages"] += ages[saturated:]
-    for name in "p50_ms", "p99_ms", "p999_ms":
-        figures[name].append(confirm[name])
+@pytest.mark.parametrize("rate", [RATE, 0], ids=["moderate load", "full load"])
+def test_the_cost_for_clients(fleet: Fleet, proxy: S3Proxy, url: str, rate: int) -> None:
+    def measure(figures: dict[str, list[float]]) -> None:
+        with (sampling(lambda: age_s(nodes[0])) as ages,
+              sampling(lambda: max(map(memory_mib, nodes))) as memory):
+            report = load(nodes, SECONDS, rate)
+        figures["ages"] += ages
+        figures["memory"].append(max(memory))
+        figures["rate"].append(report["consumed_per_second"])
+        for name in "p50_ms", "p99_ms", "p999_ms":
+            figures[name].append(report["confirm"][name])
 
-
-def test_the_cost_for_clients(fleet: Fleet, proxy: S3Proxy, url: str) -> None:
     nodes = fleet.start(3)
     proxy.discarded = BULK
-    load(nodes, 2 * SECONDS)  # fills the caches
+    load(nodes, 2 * SECONDS, rate)  # fills the caches
     off, on = (collections.defaultdict[str, list[float]](list) for _ in range(2))
     for pair in range(PAIRS):
         requests = len(proxy.requests)
-        measure_clients(nodes, off)
+        measure(off)
         assert len(proxy.requests) == requests, "a cluster without an archive has used the bucket"
         archiving.start(nodes[0], f"{url}/{pair}", interval="1s")
-        measure_clients(nodes, on)
+        measure(on)
         assert archiving.status(nodes[0])["gaps"] == []
         nodes[0].ctl("stop_archive")
         time.sleep(2)  # for the uploads that are under way
@@ -71,12 +69,11 @@ def test_the_cost_for_clients(fleet: Fleet, proxy: S3Proxy, url: str) -> None:
     for name, (without, beside) in medians.items():
         print(f"{name}: {without:.2f} without an archive, {beside:.2f} with one; the pairs are",
               [(round(a, 1), round(b, 1)) for a, b in zip(off[name], on[name], strict=True)])
-    for name in "ages", "ages at full load":
-        print(f"{name}: p50 {percentile(on[name], 0.5):.2f} s, "
-              f"p99 {percentile(on[name], 0.99):.2f} s, max {max(on[name]):.2f} s")
+    print(f"ages: p50 {percentile(on['ages'], 0.5):.2f} s, "
+          f"p99 {percentile(on['ages'], 0.99):.2f} s, max {max(on['ages']):.2f} s")
+    assert timing.at_most(percentile(on["ages"], 0.99), 2.5)
     assert timing.at_least(medians["rate"][1], 0.9 * medians["rate"][0])
-    assert timing.at_most(medians["p99_ms"][1], medians["p99_ms"][0] + 2)
-    assert timing.at_most(percentile(on["ages"] + on["ages at full load"], 0.99), 2.5)
+    assert not rate or timing.at_most(medians["p99_ms"][1], medians["p99_ms"][0] + 2)
 
 
 def pauses(nodes: list[Node]) -> dict[str, Any]:
