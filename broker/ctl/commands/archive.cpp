@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/base/utc_time.h"
+#include "broker/config/values.h"
 #include "broker/ctl/backup/cluster_api.h"
 #include "broker/ctl/placement/interruption.h"
 #include "broker/ctl/progress.h"
@@ -112,9 +113,11 @@ int run_stop_archive(const Options& options) {
   const json::value status = peek(options, archive_route);
   if (const int code = erase(options, archive_route, {"this cluster has no archive"})) return code;
   say(options, "The archive is stopped. Its objects are not deleted");
-  if (!at(status, "url").is_null())
-    say(options, archive_setting_text(status) +
-                     "\nA new start has the defaults, unless you repeat --keep and --interval");
+  if (at(status, "url").is_null()) return exit_ok;
+  const std::string setting = archive_setting_text(status);
+  for (const std::string_view line : config::split(setting, '\n'))
+    say(options, std::string(line));
+  say(options, "A new start has the defaults, unless you repeat --keep and --interval");
   return exit_ok;
 }
 
