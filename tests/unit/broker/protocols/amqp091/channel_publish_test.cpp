@@ -442,6 +442,7 @@ TEST_F(Publish, AnAlarmBlocksWhoPublishesOnly) {
   Client other(port());
   other.open();
   brokers_->set_alarm("low on memory");
+  publisher.sync(1);
   publisher.publish(1, "", "q", "x");
   EXPECT_EQ(publisher.expect<amqp::ConnectionBlocked>(0).reason, "low on memory");
   other.sync(1);
