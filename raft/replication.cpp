@@ -181,8 +181,8 @@ void Raft::advance_commit() {
     const bool counts = peer != peers_.end() && peer->second.counts();
     durable.push_back(counts ? peer->second.match().value : 0);
   }
-  const Index reached = std::min(Index(reached_by_majority(std::move(durable))),
-                                 commit_limit_.value_or(log_.last()));
+  const Index reached =
+      std::min(Index(reached_by_majority(std::move(durable))), commit_limit_.value_or(log_.last()));
   // Only an entry of the own term commits by counting; earlier ones with it (thesis §3.6.2).
   if (reached <= log_.commit() || log_.term(reached) != hard_.term) return;
   note_shared_with_leader(reached.previous());
