@@ -1,4 +1,4 @@
-// What an operator is told about the archive. Pure values.
+// The archive's status, for operators. Pure values.
 #pragma once
 
 #include <cstdint>

@@ -25,7 +25,7 @@ namespace warren::bucket {
 
 using Deadline = std::chrono::steady_clock::time_point;
 
-// What a request's work gets from the pool.
+// The context that the pool passes to a request.
 struct Call {
   // Moves the deadline to the pool's patience after `expected` from now.
   void expect(Milliseconds expected) const {

@@ -23,7 +23,7 @@ inline bool are_links_paused(const Snapshot& catalog) {
   return catalog.parameters().find({"", internal_component, paused_links_parameter}) != nullptr;
 }
 
-// What listings say about a shovel or a link while they are paused.
+// The reason that listings show for a paused shovel or link.
 inline constexpr char paused_links_reason[] =
     "this cluster was restored from an archive: run 'warrenctl resume_links' once the archived "
     "cluster is gone";

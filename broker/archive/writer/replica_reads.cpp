@@ -17,7 +17,7 @@ using raft_group::raft_id;
 
 constexpr std::size_t most_entries_in_run = 8192;
 
-// What a reader thread has found.
+// The result of reading a run on a reader thread.
 struct Scan {
   ReadRun run;
   std::vector<raft::Index> absent;

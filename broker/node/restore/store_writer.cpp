@@ -6,7 +6,7 @@ namespace warren {
 
 namespace {
 
-// What an entry or a part takes in memory besides its bytes.
+// The memory overhead of an entry or a part.
 constexpr std::size_t restored_item_bytes = 128;
 
 std::size_t memory_of(const std::vector<raft::Entry>& entries) {

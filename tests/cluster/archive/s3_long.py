@@ -30,7 +30,7 @@ from warren_cluster import wait_until
 
 LEVEL = 6
 KEPT_LOG_MIB = 1024  # of one group
-# What the status says of each fault.
+# The status text that each fault must produce.
 PROBLEMS = {Fault.HANG: "s3.endpoint", Fault.REFUSE: "s3.endpoint", Fault.THROTTLE: "SlowDown",
             Fault.FULL: "QuotaExceeded"}
 
