@@ -100,8 +100,10 @@ awaitable<Response> get_members(Context& context, Request request) {
   if (roster.nodes.empty())
     co_return refusal({ReplyCode::internal_error, "this node has not joined a cluster yet"});
   const auto probed = co_await collect<inspect::Liveness>(context.inspector, "");
+  auto nodes = roster.nodes;
+  std::ranges::sort(nodes, {}, &catalog::NodeInfo::name);
   json::array rows;
-  for (const catalog::NodeInfo& node : roster.nodes) {
+  for (const catalog::NodeInfo& node : nodes) {
     const auto at = std::ranges::find(probed, node.name, &inspect::Liveness::node);
     rows.push_back(at == probed.end() ? member_json(node, roster, false, {})
                                       : member_json(node, roster, is_unreachable_from(context, *at),
