@@ -10,7 +10,7 @@ import pytest
 def template_rows():
     lines = limits_page.TEMPLATE.read_text().splitlines()
     return [[cell.strip() for cell in line.strip("|").split("|")]
-            for line in lines if line.startswith("|")][2:]
+            for line in lines if line.startswith("|")]
 
 
 def test_the_page_has_the_values_of_the_sources():
@@ -24,15 +24,14 @@ def test_the_page_has_the_values_of_the_sources():
 def test_no_value_is_typed_into_the_template():
     rows = template_rows()
     assert rows
-    for _, limit, value, _, _ in rows:
+    for limit, value, *_ in rows:
         assert not re.search(r"\d", limits_page.PLACEHOLDER.sub("", value)), limit
 
 
 def test_every_setting_in_the_table_exists():
     table = limits_page.settings_tables()
-    for *_, settings, _ in template_rows():
-        for key in re.findall(r"`([^`]+)`", settings):
-            assert f'{{"{key}",' in table
+    keys = [key for _, value, *_ in template_rows() for key in re.findall(r"\(`([^`]+)`\)", value)]
+    assert keys and [key for key in keys if f'{{"{key}",' not in table] == []
 
 
 @pytest.mark.parametrize("source, position, value", [

@@ -9,8 +9,10 @@ The descriptions are the help texts in broker/protocols/prometheus.
 import argparse
 import contextlib
 import dataclasses
+import itertools
 import pathlib
 import re
+import statistics
 import tempfile
 from collections.abc import Iterable
 
@@ -35,7 +37,10 @@ This page lists every metric that a node serves. [Prometheus](../monitor/prometh
 how to collect them, and how they differ from RabbitMQ's.
 
 - The names are those of `/metrics` and `/metrics/per-object`, unless a section says otherwise.
-- **Labels** are present on every endpoint that has the metric.
+- A metric is a counter if its name ends in `_total`, and otherwise a gauge, unless its row gives
+  another type.
+- **Labels** follow a name in braces, or precede a table whose metrics share them. They are present
+  on every endpoint that has the metric.
 - **Per-object labels** are added on `/metrics/per-object` and `/metrics/detailed`. On `/metrics`,
   such a metric is the sum over the node's objects, and an age or a lag is their maximum.
 - Each *family* can be requested with `/metrics/detailed?family=NAME`. There, the names begin with
@@ -122,21 +127,30 @@ def use_one_of_each_object(connection: pika.BlockingConnection) -> None:
             pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", AMQP))
 
 
-def cell(labels: Iterable[str]) -> str:
-    return ", ".join(f"`{label}`" for label in labels) or "–"
+def cell(names: Iterable[str]) -> str:
+    return ", ".join(f"`{name}`" for name in names)
 
 
 def table(metrics: Metrics, sums: Metrics) -> str:
-    """`sums` are the metrics of /metrics. The table omits a label column that would be empty."""
-    rows = [["Metric", "Type", "Labels", "Per-object labels", "Description"]]
+    """`sums` are the metrics of /metrics. Neighbours with the same description share a row."""
+    always = {name: cell(sums.get(name, metric).labels) for name, metric in metrics.items()}
+    per_object = {name: cell(label for label in metric.labels
+                             if label not in sums.get(name, metric).labels)
+                  for name, metric in metrics.items()}
+    shared = next(iter(always.values())) if len(set(always.values())) == 1 else ""
+    usual = statistics.mode(per_object.values())
+    rows = []
     for name, metric in metrics.items():
-        always = sums.get(name, metric).labels
-        per_object = [label for label in metric.labels if label not in always]
-        rows.append([f"`{name}`", metric.type, cell(always), cell(per_object), metric.help])
-    columns = [column for column in zip(*rows, strict=True) if set(column[1:]) != {"–"}]
-    lines = [f"| {' | '.join(row)} |" for row in zip(*columns, strict=True)]
-    lines.insert(1, "| --- " * len(columns) + "|")
-    return "\n".join(lines)
+        braces = f"{{{always[name].replace('`', '')}}}" if always[name] != shared else ""
+        is_usual_type = metric.type == ("counter" if name.endswith("_total") else "gauge")
+        own = f". Per-object labels: {per_object[name] or 'none'}"
+        rows.append((f"`{name}{braces}`" + ("" if is_usual_type else f" ({metric.type})"),
+                     metric.help + ("" if per_object[name] == usual else own)))
+    above = " ".join(f"{kind}: {labels}." for kind, labels
+                     in (("Labels", shared), ("Per-object labels", usual)) if labels)
+    lines = [f"| {', '.join(entry for entry, _ in same)} | {description} |"
+             for description, same in itertools.groupby(rows, key=lambda row: row[1])]
+    return "\n".join([above, "", "| Metric | Description |", "| --- | --- |", *lines]).lstrip()
 
 
 def render(sums: Metrics, objects: Metrics, memory: Metrics, families: dict[str, Metrics]) -> str:

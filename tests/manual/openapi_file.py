@@ -6,6 +6,7 @@ broker/protocols/http/openapi/README.md explains the notation of the description
 import dataclasses
 import json
 import re
+import statistics
 from collections.abc import Collection
 from typing import Any
 
@@ -29,6 +30,11 @@ CALLERS = {
     Rule(TAGS, NOBODY): "Users of the vhost",
     Rule(POLICYMAKERS, NOBODY): "Policymakers of the vhost",
     access_table.ADMINISTRATORS: "Administrators"}
+RABBITMQ_ROUTES = ("RabbitMQ's API reference describes these routes, and the OpenAPI file has a "
+                   "summary of each. They are listed by who may use them.")
+INTERNAL_ROUTES = ("Further routes serve `warrenctl` and the web UI, and may change in any "
+                   "version. The OpenAPI file marks them `x-internal`, and says what each does "
+                   "and who may use it.")
 WITHOUT_LOGIN = access_table.routes_in(access_table.WITHOUT_LOGIN)
 
 
@@ -119,6 +125,22 @@ class Section:
         routes = {tuple(name.split()): {"summary": one} if isinstance(one, str) else one
                   for name, one in source["routes"].items()}
         return cls(**source | {"routes": routes})
+
+    def table(self) -> str:
+        usual = statistics.mode(map(callers, self.routes))
+        but = ", unless a row says otherwise" if set(map(callers, self.routes)) != {usual} else ""
+        rows = [f"| `{' '.join(route)}` | {one['summary']}"
+                f"{'' if callers(route) == usual else f' ({callers(route).lower()})'} |"
+                for route, one in self.routes.items()]
+        return "\n".join([f"### {self.title}", "", f"Access: {usual.lower()}{but}.", "",
+                          "| Request | Purpose |", "| --- | --- |", *rows])
+
+    def list_by_access(self) -> str:
+        requests: dict[str, list[str]] = {}
+        for route in self.routes:
+            requests.setdefault(callers(route), []).append(f"`{' '.join(route)}`")
+        return "\n".join([f"### {self.title}", "",
+                          *(f"- **{who}:** {', '.join(some)}" for who, some in requests.items())])
 
 
 class Descriptions:
@@ -227,17 +249,12 @@ class Descriptions:
 
     def tables(self) -> str:
         """The generated part of the page of routes."""
-        headings = {"public": "Warren's own routes", "rabbitmq": "RabbitMQ's routes",
-                    "internal": "Internal routes"}
-        lines = []
-        for section in self.sections:
-            if heading := headings.pop(section.kind, None):
-                lines += ["", f"## {heading}"]
-            lines += ["", f"### {section.title}", "", "| Request | Purpose | Access |",
-                      "| --- | --- | --- |"]
-            lines += [f"| `{' '.join(route)}` | {one['summary']} | {callers(route)} |"
-                      for route, one in section.routes.items()]
-        return "\n".join(lines) + "\n"
+        parts = ["## Warren's own routes"]
+        parts += [one.table() for one in self.sections if one.kind == "public"]
+        parts += ["## RabbitMQ's routes", RABBITMQ_ROUTES]
+        parts += [one.list_by_access() for one in self.sections if one.kind == "rabbitmq"]
+        parts += ["## Internal routes", INTERNAL_ROUTES]
+        return "\n" + "\n\n".join(parts) + "\n"
 
 
 def json_text(value: Any, depth: int = 0) -> str:

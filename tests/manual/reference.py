@@ -5,14 +5,17 @@ import re
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
+from typing import NamedTuple
 
 WARRENCTL_TOP = """# warrenctl commands
 
-This page lists every command of `warrenctl`. It is generated from `warrenctl help --all` and
-`warrenctl help COMMAND`. [Use the command line](../operate/command-line.md) explains how to connect
-to a node, the output formats, the exit codes and the differences from RabbitMQ's tools.
+This page is generated from `warrenctl help COMMAND`, which also has an example for most commands.
+[Use the command line](../operate/command-line.md) explains how to connect to a node, the output
+formats and the exit codes.
 
     warrenctl [OPTIONS] COMMAND [ARGUMENT...]
+
+A command without a usage line takes only the options of all commands.
 """
 SETTINGS_TOP = """# Settings
 
@@ -21,8 +24,15 @@ This page lists every setting of `warren-server`. It is generated from
 how to write settings. [RabbitMQ's settings](rabbitmq-settings.md) covers the keys that only
 RabbitMQ has.
 
-In a key, `$name` stands for a name that you choose, and `$n` for a number. Sizes and times may have
-a unit, such as `64MiB` or `30s`, where the type is bytes or ms.
+In a key, `$name` stands for a name that you choose, and `$n` for a number. The unit and the allowed
+values are in parentheses. Without them, a setting whose description begins with "Whether" is `true`
+or `false`. Sizes in bytes and times in ms may have another unit, such as `64MiB` or `30s`.
+"""
+SHARED_KEYS = """## Keys that Warren also has
+
+These keys are applied, and [Settings](settings.md) describes them. `warren-server --help-rabbitmq`
+lists which of the keys on that page come from RabbitMQ.
+
 """
 PERF_TOP = """# warren-perf
 
@@ -50,6 +60,10 @@ MQTT 5 and STOMP 1.2 take the host, login, virtual host and TLS settings from `-
 # Words that Markdown could misread, or that are easier to read as code.
 CODE = re.compile(r"(?<![\w`-])(--[a-z][\w-]*|\$\w+|[A-Za-z][\w.]*_[\w.*]*[\w*]"
                   r"|[a-z][a-z-]*(?:\.[a-z]+)+|\w+://[^\s,]+|name@host(?::port)?)")
+# An example is shown if it has what a usage line cannot show: JSON, a pattern, a URL or an address.
+HAS_SYNTAX = re.compile(r"[{^*#=<>]|://")
+# A command's help has this form of the common option.
+DRY_RUN = ("--dry-run", "Show what the command would do, and change nothing")
 
 
 def output_of(program: Path, *words: str) -> str:
@@ -76,39 +90,64 @@ def rows_in(section: str) -> list[tuple[str, str]]:
     return [(left, " ".join(right.split())) for left, right in rows]
 
 
-def two_columns(heading: str, section: str) -> str:
-    return table([heading, "Description"],
-                 [[code(left), prose(right)] for left, right in rows_in(section)])
+def option_list(options: list[tuple[str, str]]) -> str:
+    return "".join(f"- `{option}`: {prose(description)}\n" for option, description in options)
 
 
-def command_section(warrenctl: Path, name: str) -> str:
+def short_usage(usage: str, options: list[tuple[str, str]]) -> str:
+    """Leaves a long row of options to the list that follows. One that may be repeated stays."""
+    if len(options) < 3:
+        return usage
+    for option, _ in options:
+        usage = re.sub(rf"\[{re.escape(option.replace(', ', '|'))}\](?!\.)", "[OPTIONS]", usage)
+    before, placeholder, after = usage.partition(" [OPTIONS]")
+    return before + placeholder + after.replace(" [OPTIONS]", "")
+
+
+def column_lists(name: str, defaults: list[str], columns: list[str],
+                 long_listings: dict[str, list[str]]) -> str:
+    """A listing that has all columns of an earlier long one names only its own."""
+    base = next((one for one, its in long_listings.items() if set(its) <= set(columns)), None)
+    known = defaults + long_listings.get(base or "", [])
+    others = [code(column) for column in columns if column not in known]
+    if base:
+        others.append(f"{'and ' if others else ''}those of [`{base}`](#{base})")
+    elif len(columns) > 20:
+        long_listings[name] = columns
+    return " ".join(f"{kind} columns: {', '.join(names)}." for kind, names in (
+        ("Default", list(map(code, defaults))), ("Other", others)) if names) + "\n"
+
+
+def command_section(warrenctl: Path, name: str, common_options: list[tuple[str, str]],
+                    long_listings: dict[str, list[str]]) -> str:
     top, *paragraphs, _ = output_of(warrenctl, "help", name).split("\n\n")
-    summary, usage = top.split("\nUsage: ")
-    parts = [f"### {name}\n", prose(summary) + "\n", f"    {usage.replace(' [OPTIONS]', '')}\n"]
+    summary, usage = top.replace(" [OPTIONS]", "").split("\nUsage: ")
+    parts: list[str] = []
     for paragraph in paragraphs:
         heading, _, body = paragraph.partition("\n")
         if heading == "Options:":
-            parts.append(two_columns("Option", body))
+            own = [row for row in rows_in(body) if row not in common_options]
+            usage = short_usage(usage, own)
+            parts.append(option_list(own))
         elif columns := re.fullmatch(r"Columns \(default: (.*)\):", heading):
-            defaults = columns[1].split()
-            others = [column for column in body.split() if column not in defaults]
-            parts += [f"{kind} columns: {', '.join(map(code, names))}.\n"
-                      for kind, names in (("Default", defaults), ("Other", others)) if names]
+            parts.append(column_lists(name, columns[1].split(), body.split(), long_listings))
         elif heading != "Example:":
             parts.append(prose(paragraph) + "\n")
-        elif body.split() != ["warrenctl", name]:
-            parts.append(f"Example:\n\n  {body}\n")
-    return "\n".join(parts)
+        elif HAS_SYNTAX.search(body):
+            # Indented code would continue the list of options.
+            parts.append(f"Example: `{body.strip()}`\n")
+    usage_line = f"    {usage}\n" if usage != f"warrenctl {name}" else ""
+    return "\n".join(filter(None, [f"### {name}\n", prose(summary) + "\n", usage_line, *parts]))
 
 
 def warrenctl_page(programs: Path) -> str:
     warrenctl = programs / "warrenctl"
     listing = output_of(warrenctl, "help", "--all")
     sections = dict(re.findall(r"(?m)^(\w.*):\n((?:  .*\n)+)", listing))
-    options = sections.pop("Options")
+    options = rows_in(sections.pop("Options"))
+    long_listings: dict[str, list[str]] = {}
     contents = "".join(f"- [{title}](#{title.lower().replace(' ', '-')})\n" for title in sections)
-    parts = [WARRENCTL_TOP, contents, "## Options of all commands\n",
-             two_columns("Option", options)]
+    parts = [WARRENCTL_TOP, contents, "## Options of all commands\n", option_list(options)]
     for title, section in sections.items():
         parts.append(f"## {title}\n")
         if title.startswith("RabbitMQ commands"):
@@ -117,7 +156,8 @@ def warrenctl_page(programs: Path) -> str:
                                [[", ".join(code(name) for name, _ in rows), prose(reason)]
                                 for reason, rows in by_reason]))
         else:
-            parts += [command_section(warrenctl, name) for name, _ in rows_in(section)]
+            parts += [command_section(warrenctl, name, [*options, DRY_RUN], long_listings)
+                      for name, _ in rows_in(section)]
     return "\n".join(parts)
 
 
@@ -125,6 +165,8 @@ def warrenctl_page(programs: Path) -> str:
 SETTINGS_SECTIONS = {
     "node.name": "Node and AMQP listeners",
     "management.tcp.port": "HTTP API and metrics",
+    "proxy_protocol": "Proxies and TLS",
+    "management.login_session_timeout": "Web UI and HTTP headers",
     "cluster.listener": "Cluster network",
     "cluster_formation.peer_discovery_backend": "Cluster formation",
     "cluster.secret": "Cluster membership and replicas",
@@ -142,24 +184,83 @@ SETTINGS_SECTIONS = {
     "s3.endpoint": "S3, for the archive",
     "log.console": "Logging",
 }
+# Protocols, listeners and log outputs repeat some keys under their own prefixes.
+PREFIX = re.compile(r"(ssl_options|(?:management|prometheus|web_\w+)\.ssl|mqtt|stomp|stream|kafka"
+                    r"|web_\w+|log\.(?:console|file|exchange|syslog))\.(.+)")
+SUBJECT = re.compile(r"(?i)\ban? (?:MQTT|STOMP|Stream|Kafka)|MQTT|STOMP|Stream|Kafka"
+                     r"|standard error|the log file|amq\.rabbitmq\.log|syslog")
+
+
+class Setting(NamedTuple):
+    key: str
+    default: str
+    description: str
+    values: str
+
+    def row(self) -> list[str]:
+        is_evident = {"text": True, "number": True,
+                      "true or false": self.description.startswith("Whether"),
+                      "port or host:port": ":port" in self.description}.get(self.values)
+        values = self.values.removeprefix("number, ").replace("|", ", ")
+        default = code(self.default) + ("" if is_evident else f" ({values})")
+        return [code(self.key), default.strip(), prose(self.description)]
+
+    def repeats(self, other: Setting) -> bool:
+        own, its = PREFIX.fullmatch(self.key), PREFIX.fullmatch(other.key)
+        if not own or not its or own[2] != its[2] or own[2] == "enabled":  # it names its plugin
+            return False
+        has_same_meaning = (self.description.startswith(f"Like {other.key},") or
+                            SUBJECT.sub("", self.description) == SUBJECT.sub("", other.description))
+        return has_same_meaning and (self.default, self.values) == (other.default, other.values)
+
+
+def settings_section(title: str, settings: list[Setting], described: list[Setting]) -> str:
+    """Adds each setting that gets a row to `described`. One that repeats a row is only named."""
+    rows = []
+    repeated: dict[str, list[str]] = {}
+    for setting in settings:
+        original = next(filter(setting.repeats, described), None)
+        if original and (prefix := PREFIX.fullmatch(original.key)):
+            repeated.setdefault(prefix[1], []).append(code(setting.key))
+        else:
+            described.append(setting)
+            rows.append(setting.row())
+    return "\n".join([f"## {title}\n", table(["Key", "Default (values)", "Description"], rows), *(
+        f"These keys work like their counterparts in `{prefix}.*`, and have the same defaults: "
+        f"{', '.join(keys)}.\n"
+        for prefix, keys in repeated.items())])
 
 
 def settings_page(programs: Path) -> str:
-    described = output_of(programs / "warren-server", "--help-config")
-    settings = re.findall(r"(?m)^(\S+) = (.*)\n    (.*)\n    Value: (.*)\.$", described)
-    assert len(settings) * 3 == described.count("\n"), "--help-config has an unexpected form"
-    sections: dict[str, list[list[str]]] = {}
-    for key, default, description, values in settings:
-        if key in SETTINGS_SECTIONS:
-            rows = sections[SETTINGS_SECTIONS[key]] = []
-        rows.append([code(key), code(default), values.replace("|", ", "), prose(description)])
-    return "\n".join([SETTINGS_TOP] + [
-        f"## {title}\n\n{table(['Key', 'Default', 'Type', 'Description'], rows)}"
-        for title, rows in sections.items()])
+    text = output_of(programs / "warren-server", "--help-config")
+    settings = re.findall(r"(?m)^(\S+) = (.*)\n    (.*)\n    Value: (.*)\.$", text)
+    assert len(settings) * 3 == text.count("\n"), "--help-config has an unexpected form"
+    sections: dict[str, list[Setting]] = {}
+    for setting in itertools.starmap(Setting, settings):
+        if setting.key in SETTINGS_SECTIONS:
+            section = sections[SETTINGS_SECTIONS[setting.key]] = []
+        section.append(setting)
+    described: list[Setting] = []
+    return "\n".join([SETTINGS_TOP, *(settings_section(title, section, described)
+                                      for title, section in sections.items())])
+
+
+# How the long explanations begin that several of RabbitMQ's settings share.
+SHARED_EXPLANATIONS = {"Unsupported TLS settings": "Warren does not have this TLS setting",
+                       "Unsupported access control": "Warren does not support this part of",
+                       "Unsupported peer discovery": "Warren does not support peer discovery"}
 
 
 def rabbitmq_settings_page(programs: Path) -> str:
-    return output_of(programs / "warren-server", "--help-rabbitmq")
+    page = output_of(programs / "warren-server", "--help-rabbitmq")
+    page = re.sub(r"(?s)## Keys that Warren also has\n.*?(?=## Other keys)", SHARED_KEYS, page)
+    page = page.replace("not listed on this page", "on neither of these two pages")
+    for title, beginning in SHARED_EXPLANATIONS.items():
+        [explanation] = set(re.findall(rf"\| ({beginning}.*) \|", page))
+        page = page.replace(explanation, f"see [{title.lower().replace('tls', 'TLS')}]"
+                                         f"(#{title.lower().replace(' ', '-')})")
+        page += f"\n## {title}\n\n{prose(explanation)}.\n"
+    return page
 
 
 def perf_page(programs: Path) -> str:
