@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace warren::simulation {
@@ -9,6 +10,9 @@ namespace warren::simulation {
 using queue::PrepareStep;
 
 namespace {
+
+// A tenth of all decisions is sent twice, so unlimited retries would grow exponentially.
+constexpr std::ptrdiff_t most_waiting_retries = 8;
 
 const char* header_of(PrepareStep step) {
   if (step == PrepareStep::prepare) return "x-prepare-id";
@@ -86,7 +90,9 @@ void Preparers::done(const Asked& asked) {
 // One whose publish was on its way when its decision came is asked for, should it arrive.
 void Preparers::refused(const Asked& asked, service::PublishResult result) {
   const bool unknown = result == service::PublishResult::unknown;
-  if (unknown && asked.step != PrepareStep::prepare) undecided_.push_back(asked.key);
+  if (unknown && asked.step != PrepareStep::prepare &&
+      std::ranges::count(undecided_, asked.key) < most_waiting_retries)
+    undecided_.push_back(asked.key);
   if (unknown) return;
   ++world_.tally["commit of what was not prepared"];
   if (asked.step != PrepareStep::commit || asked.confirmed)
