@@ -51,7 +51,7 @@ ReadPool::ReadPool(Database& database, unsigned max_threads)
     : database_(database), max_threads_(max_threads) {
   const std::lock_guard lock(mutex_);
   while (threads_.size() < std::min(permanent_readers, max_threads))
-    threads_.emplace_back([this] { run(true); });
+    STORAGE_CHECK(add_thread(true), "cannot start a reader thread: raise the limit of processes");
 }
 
 ReadPool::~ReadPool() {
@@ -60,9 +60,9 @@ ReadPool::~ReadPool() {
     stop_ = true;
   }
   wake_.notify_all();
-  for (std::thread& thread : threads_)
+  for (Thread& thread : threads_)
     thread.join();
-  if (retired_.joinable()) retired_.join();
+  retired_.join();
 }
 
 void ReadPool::submit(Job job) {
@@ -147,6 +147,13 @@ std::chrono::steady_clock::duration ReadPool::read_age() const {
   return database_.read_watch().age();
 }
 
+bool ReadPool::add_thread(bool is_permanent) {
+  Thread thread = Thread::start([this, is_permanent] { run(is_permanent); });
+  if (!thread) return false;
+  threads_.push_back(std::move(thread));
+  return true;
+}
+
 ReadPool::JobQueue* ReadPool::next_queue() {
   for (JobQueue* queue : {&ordinary_, &background_})
     if (!queue->waiting.empty() && queue->running < limit_of(*queue)) return queue;
@@ -186,7 +193,7 @@ void ReadPool::run_next(JobQueue& queue, std::unique_lock<std::mutex>& lock) {
     needed_until_ = std::chrono::steady_clock::now() + reader_linger;
   // Jobs may have waited for a limit that has risen since.
   const bool has_more = idle_threads() > 0 && next_queue() != nullptr;
-  if (needs_thread) threads_.emplace_back([this] { run(false); });
+  if (needs_thread) add_thread(false);  // if that fails, the others do its work
   lock.unlock();
   if (has_more) wake_.notify_one();
   job(database_);
@@ -197,11 +204,11 @@ void ReadPool::run_next(JobQueue& queue, std::unique_lock<std::mutex>& lock) {
 
 // A thread cannot join itself, so each joins the one that ended before it.
 void ReadPool::retire(std::unique_lock<std::mutex>& lock) {
-  const auto self = std::ranges::find(threads_, std::this_thread::get_id(), &std::thread::get_id);
-  std::thread previous = std::exchange(retired_, std::move(*self));
+  const auto self = std::ranges::find_if(threads_, &Thread::is_current);
+  Thread previous = std::exchange(retired_, std::move(*self));
   threads_.erase(self);
   lock.unlock();
-  if (previous.joinable()) previous.join();
+  previous.join();
 }
 
 }  // namespace warren::storage

@@ -16,12 +16,12 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <vector>
 
 #include "raft/types.h"
 #include "storage/database.h"
 #include "storage/keys.h"
+#include "storage/thread/thread.h"
 
 namespace warren::storage {
 
@@ -78,6 +78,7 @@ class ReadPool {
   unsigned limit_of(const JobQueue& queue) const;
   void run(bool is_permanent);
   // These require the lock.
+  bool add_thread(bool is_permanent);
   JobQueue* next_queue();
   std::size_t idle_threads() const;
   void run_next(JobQueue& queue, std::unique_lock<std::mutex>& lock);
@@ -90,8 +91,8 @@ class ReadPool {
   std::condition_variable wake_;
   JobQueue ordinary_, background_;
   bool stop_ = false;
-  std::list<std::thread> threads_;
-  std::thread retired_;                                   // the last that ended, to be joined
+  std::list<Thread> threads_;
+  Thread retired_;                                        // the last that ended, to be joined
   std::chrono::steady_clock::time_point needed_until_{};  // when the additional threads end
 };
 

@@ -10,8 +10,9 @@
 #include <future>
 #include <list>
 #include <mutex>
-#include <thread>
 #include <utility>
+
+#include "storage/thread/thread.h"
 
 namespace warren::auth_backends {
 
@@ -34,7 +35,7 @@ class HostLookups {
  public:
   using Future = std::shared_future<Result<HostAddresses>>;
 
-  // The future is not valid if too many lookups are running.
+  // The future is not valid if too many lookups are running, or no thread can be started.
   Future start_or_join(const std::string& host, std::uint16_t port) {
     const std::lock_guard lock(mutex_);
     const Lookup* newest = nullptr;
@@ -51,8 +52,12 @@ class HostLookups {
     std::promise<Result<HostAddresses>> promise;
     const auto lookup =
         running_.insert(running_.end(), {host, port, now, promise.get_future().share()});
-    std::thread(&HostLookups::run, this, lookup, std::move(promise)).detach();
-    return lookup->addresses;
+    auto task = [this, lookup, promise = std::move(promise)]() mutable {
+      run(lookup, std::move(promise));
+    };
+    if (storage::Thread::start_detached(std::move(task))) return lookup->addresses;
+    running_.erase(lookup);
+    return {};
   }
 
  private:
@@ -81,7 +86,11 @@ Result<HostAddresses> look_up_host(const std::string& host, std::uint16_t port, 
   // Never destroyed, because its threads may outlast main().
   static HostLookups& lookups = *new HostLookups();
   const HostLookups::Future addresses = lookups.start_or_join(host, port);
-  if (!addresses.valid() || addresses.wait_until(deadline) != std::future_status::ready)
+  if (!addresses.valid())
+    return outage(
+        "cannot start another lookup of its name: check the name servers in /etc/resolv.conf, and "
+        "the limit of processes");
+  if (addresses.wait_until(deadline) != std::future_status::ready)
     return outage("cannot resolve its name in time: check the name servers in /etc/resolv.conf");
   return addresses.get();
 }

@@ -5,10 +5,10 @@
 #include <signal.h>
 
 #include <algorithm>
-#include <thread>
 
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
+#include "storage/thread/thread.h"
 
 namespace warren::auth_backends {
 
@@ -58,15 +58,27 @@ void WorkerPool::enqueue(std::function<void(Deadline)> work,
     return done(
         outage("{}: too many requests are waiting: check that the server answers", name_).error());
   }
+  if (!start_threads()) {
+    lock.unlock();
+    return done(
+        outage("{}: no thread can be started: raise the limit of processes", name_).error());
+  }
   const Deadline deadline = Deadline::clock::now() + timeout_;
   waiting_.push_back({next_id_, deadline, std::move(work)});
   callbacks_.emplace(next_id_++, Callback{deadline, std::move(done)});
   has_work_.notify_one();
-  if (!std::exchange(has_watchdog_, true))
-    std::thread(&WorkerPool::run_watchdog, shared_from_this()).detach();
-  if (threads_ >= std::min(max_threads_, running_jobs_ + waiting_.size())) return;
-  ++threads_;
-  std::thread(&WorkerPool::run_thread, shared_from_this()).detach();
+}
+
+// Returns false if another request would have no thread to wait for. REQUIRES: the mutex.
+bool WorkerPool::start_threads() {
+  const auto start = [this](auto run) {
+    return storage::Thread::start_detached(std::bind_front(run, shared_from_this()));
+  };
+  if (!has_watchdog_) has_watchdog_ = start(&WorkerPool::run_watchdog);
+  if (!has_watchdog_) return false;
+  if (threads_ >= std::min(max_threads_, running_jobs_ + waiting_.size() + 1)) return true;
+  if (start(&WorkerPool::run_thread)) ++threads_;
+  return threads_ > 0;
 }
 
 void WorkerPool::run_thread() {

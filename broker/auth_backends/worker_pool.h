@@ -79,6 +79,7 @@ class WorkerPool : public std::enable_shared_from_this<WorkerPool> {
   };
 
   void enqueue(std::function<void(Deadline)> work, std::function<void(const Failure&)> done);
+  bool start_threads();
   void run_thread();
   void run_watchdog();
   void finish(std::uint64_t id, bool has_result);

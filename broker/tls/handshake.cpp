@@ -94,7 +94,8 @@ class Handshake : public std::enable_shared_from_this<Handshake> {
   // The pool skips the step of a handshake that has timed out in its queue.
   void compute() {
     transport_.set_computing(true);
-    if (place_ == ComputeOn::executor) return computation_->run();
+    if (place_ == ComputeOn::executor || !HandshakePool::shared().start_threads())
+      return computation_->run();
     const auto step = [weak = std::weak_ptr(computation_)](HandshakePool::Permit permit = {}) {
       const auto computation = weak.lock();
       if (!computation) return;

@@ -26,16 +26,25 @@ void lower_thread_priority() {
 }  // namespace
 
 HandshakePool::HandshakePool(std::size_t threads, std::size_t max_in_progress)
-    : free_permits_(max_in_progress) {
+    : max_threads_(threads), free_permits_(max_in_progress) {
   // Exit handlers run in reverse order, and OpenSSL's must run after these threads have ended.
   OPENSSL_init_ssl(0, nullptr);
-  for (std::size_t i = 0; i < threads; ++i)
-    threads_.emplace_back([this] {
+  start_threads();
+}
+
+bool HandshakePool::start_threads() {
+  const std::lock_guard lock(mutex_);
+  while (threads_.size() < max_threads_ && !stopping_) {
+    storage::Thread thread = storage::Thread::start([this] {
       ::pthread_setname_np(::pthread_self(), "tls-handshake");
       lower_thread_priority();
       while (const std::function<void()> step = next_step())
         step();
     });
+    if (!thread) break;
+    threads_.push_back(std::move(thread));
+  }
+  return !threads_.empty();
 }
 
 HandshakePool::~HandshakePool() {

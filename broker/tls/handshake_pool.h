@@ -9,8 +9,9 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <thread>
 #include <vector>
+
+#include "storage/thread/thread.h"
 
 namespace warren::tls {
 
@@ -25,6 +26,8 @@ class HandshakePool {
   // The pool of this process. Its threads start with the first call.
   static HandshakePool& shared();
 
+  // Starts the threads that the system has refused so far. Returns false if there is still none.
+  bool start_threads();
   // A handshake has one step queued at a time, so the connection limits bound both queues.
   void begin(std::function<void(Permit)> first_step);
   void proceed(std::function<void()> step);
@@ -36,13 +39,14 @@ class HandshakePool {
   std::function<void()> next_step();
   void release();
 
+  const std::size_t max_threads_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<std::function<void(Permit)>> first_steps_;
   std::deque<std::function<void()>> later_steps_;
   std::size_t free_permits_;
   bool stopping_ = false;
-  std::vector<std::jthread> threads_;  // last: they use all of the above
+  std::vector<storage::Thread> threads_;  // last: they use all of the above
 };
 
 }  // namespace warren::tls

@@ -23,6 +23,7 @@
 #include "storage/keys.h"
 #include "storage/log_records.h"
 #include "storage/snapshot_store.h"
+#include "storage/thread/thread.h"
 
 namespace warren::storage {
 
@@ -392,12 +393,16 @@ bool SpaceReclaimer::copy_files(std::uint64_t last_file) {
   std::atomic<bool> canceled = false;
   bool ended = false;
   rocksdb::Status status;
-  std::thread copying([&] {
+  Thread copying = Thread::start([&] {
     status = copy_in_steps(last_file, trims_all, canceled);
     std::lock_guard lock(mutex_);
     ended = true;
     wake_.notify_all();
   });
+  if (!copying) {
+    last_plan_ = {};  // so that the next check tries again
+    return false;
+  }
   const std::uint64_t wanted = wanted_;
   std::unique_lock lock(mutex_);
   while (!wake_.wait_for(lock, interval_, [&] { return stop_ || ended; }) && !canceled) {

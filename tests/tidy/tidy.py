@@ -37,7 +37,7 @@ CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/qu
         "broker/protocols/stream_protocol/codec", "broker/protocols/kafka/codec",
         "broker/protocols/kafka/groups", "broker/protocols/kafka/transactions", "broker/records")
 # Subfolders that are libraries of their own, and so have a row in the include table.
-NESTED_LIBRARIES = ("storage/checksum",
+NESTED_LIBRARIES = ("storage/checksum", "storage/thread",
                     "broker/protocols/mqtt/codec", "broker/protocols/stomp/codec",
                     "broker/inspect/node", "broker/protocols/mqtt/state",
                     "broker/protocols/mqtt/session", "broker/protocols/stream_protocol/codec",

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
 #include <future>
 
 #include "broker/auth/local_backend.h"
@@ -204,6 +205,10 @@ class NodeJobs::Supervisor {
 };
 
 NodeJobs::NodeJobs(runtime::Reactor& reactor, const Parts& parts) : reactor_(reactor) {
+  // Asio starts its thread for name lookups with the first one, and throws if that fails.
+  using Resolver = boost::asio::ip::tcp::resolver;
+  Resolver(reactor.io())
+      .async_resolve("127.0.0.1", "0", Resolver::numeric_host, [](const auto&, const auto&) {});
   reactor.post([this, parts] { supervisor_ = std::make_unique<Supervisor>(reactor_, parts); });
 }
 

@@ -74,24 +74,6 @@ std::optional<std::string> target_of(const std::vector<std::string>& hosts,
   return target;
 }
 
-// Returns false if the system cannot create a thread.
-bool run_detached(std::function<void()> task) {
-  using Task = std::function<void()>;
-  auto* owned = new Task(std::move(task));
-  const auto run = [](void* argument) -> void* {
-    pthread_setname_np(pthread_self(), "name lookup");
-    (*std::unique_ptr<Task>(static_cast<Task*>(argument)))();
-    return nullptr;
-  };
-  pthread_t thread{};
-  const bool started = pthread_create(&thread, nullptr, run, owned) == 0;
-  if (started)
-    pthread_detach(thread);
-  else
-    delete owned;
-  return started;
-}
-
 }  // namespace
 
 LookupResult look_up_host(const std::string& host) {
@@ -179,7 +161,7 @@ void NameResolver::stop() {
     state_->stopped = true;
   }
   state_->wake.notify_one();
-  if (thread_.joinable()) thread_.join();
+  thread_.join();
   for (const State::Waiter& waiter : std::exchange(state_->waiters, {}))
     waiter.done(std::nullopt);
 }
@@ -200,11 +182,11 @@ void NameResolver::resolve(const std::string& address, milliseconds time_limit, 
   if (const auto hosts = literal_hosts(address); !hosts.empty())
     return done(target_of(hosts, address));
   std::unique_lock lock(state_->mutex);
-  if (state_->stopped) {
+  if (!state_->stopped) start_lookup(unbracketed_host(address));
+  if (state_->stopped || !thread_) {
     lock.unlock();
     return done(std::nullopt);
   }
-  start_lookup(unbracketed_host(address));
   if (state_->target(address)) time_limit = std::min(time_limit / 4, fresh_answer_wait);
   state_->waiters.push_back({address, Clock::now() + time_limit, std::move(done)});
   state_->wake.notify_one();
@@ -212,18 +194,24 @@ void NameResolver::resolve(const std::string& address, milliseconds time_limit, 
 
 // REQUIRES: the mutex.
 void NameResolver::start_lookup(const std::string& host) {
-  if (!thread_.joinable()) thread_ = std::thread([this] { run(); });
+  if (!thread_) thread_ = storage::Thread::start([this] { run(); });
   if (!state_->names.contains(host)) state_->make_room();
   State::Name& name = state_->names[host];
   const auto now = Clock::now();
   if (name.running > 0 && now - name.started < lookup_interval) return;
   if (name.running >= max_lookups_per_name || state_->running >= max_lookups) return;
-  const bool started = run_detached([state = state_, host, now] {
-    LookupResult result = state->lookup(host);
-    const std::lock_guard lock(state->mutex);
-    state->on_result(host, now, std::move(result));
-  });
-  if (!started) return;
+  const bool started = thread_ && storage::Thread::start_detached([state = state_, host, now] {
+                         pthread_setname_np(pthread_self(), "name lookup");
+                         LookupResult result = state->lookup(host);
+                         const std::lock_guard lock(state->mutex);
+                         state->on_result(host, now, std::move(result));
+                       });
+  if (!started) {
+    if (!std::exchange(name.warned, true))
+      runtime::log_warning("cannot start a thread to look up host {}: raise the limit of processes",
+                           host);
+    return;
+  }
   name.started = now;
   ++name.running;
   ++state_->running;

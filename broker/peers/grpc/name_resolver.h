@@ -8,8 +8,9 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
+
+#include "storage/thread/thread.h"
 
 namespace warren::peers {
 
@@ -50,7 +51,7 @@ class NameResolver {
 
   const std::function<void()> on_change_;
   const std::shared_ptr<State> state_;
-  std::thread thread_;  // starts with the first lookup
+  storage::Thread thread_;  // starts with the first lookup
 };
 
 }  // namespace warren::peers

@@ -36,18 +36,26 @@ void SnapshotSender::stop() {
   }
   // No senders are added once stopping_ is set.
   for (auto& [node, sender] : senders_)
-    if (sender->thread.joinable()) sender->thread.join();
-  if (watcher_.joinable()) watcher_.join();
+    sender->thread.join();
+  watcher_.join();
 }
 
 void SnapshotSender::send(SnapshotJob job) {
-  std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (stopping_) return;
-  if (!watcher_.joinable()) watcher_ = std::thread([this] { watch(); });
+  if (!watcher_) watcher_ = storage::Thread::start([this] { watch(); });
   auto& sender = senders_[NodeId(job.to.node)];
-  if (!sender) {
-    sender = std::make_unique<Sender>();
-    sender->thread = std::thread([this, &s = *sender] { run(s); });
+  if (!sender) sender = std::make_unique<Sender>();
+  if (watcher_ && !sender->thread)
+    sender->thread = storage::Thread::start([this, &s = *sender] { run(s); });
+  if (!sender->thread) {
+    if (!std::exchange(sender->has_warned, true))
+      runtime::log_warning(
+          "cannot start a thread to send a snapshot to {}. It will be retried; raise this node's "
+          "limit of processes",
+          job.to_name);
+    lock.unlock();
+    return job.sent(raft::Index(), false);
   }
   sender->node_name = job.to_name;
   sender->jobs.push_back(std::move(job));

@@ -11,12 +11,12 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <thread>
 
 #include "broker/peers/grpc/calls.h"
 #include "broker/peers/wire.h"
 #include "storage/database.h"
 #include "storage/read_pool.h"
+#include "storage/thread/thread.h"
 
 namespace warren::peers {
 
@@ -45,7 +45,8 @@ class SnapshotSender {
     std::deque<Job> jobs;
     grpc::ClientContext* context = nullptr;  // of the stream in progress
     std::chrono::steady_clock::time_point progress;
-    std::thread thread;
+    bool has_warned = false;  // that no thread can be started
+    storage::Thread thread;
   };
 
   void run(Sender& sender);
@@ -64,7 +65,7 @@ class SnapshotSender {
   std::condition_variable wake_;
   std::map<NodeId, std::unique_ptr<Sender>> senders_;
   bool stopping_ = false;
-  std::thread watcher_;
+  storage::Thread watcher_;
 };
 
 }  // namespace warren::peers

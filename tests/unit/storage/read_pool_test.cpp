@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "tests/support/no_new_threads.h"
 #include "tests/unit/storage/fixture.h"
 
 namespace warren::storage {
@@ -160,6 +161,12 @@ TEST(ReadPool, TheLimitFollowsTheReactorsUnlessItIsSet) {
   EXPECT_EQ(ReadPool::thread_limit(0, 64), 32u);
   EXPECT_EQ(ReadPool::thread_limit(3, 8), 3u);
   EXPECT_EQ(ReadPool::thread_limit(1, 8), 2u);
+}
+
+TEST_F(ReadPoolTest, ThePermanentThreadsDoAllWorkIfNoOtherCanBeStarted) {
+  ReadPool pool(*store.database, 12);
+  const NoNewThreads limit;
+  expect_reads_at_once(3, [&] { return pool.read_in_background(keys); });
 }
 
 }  // namespace

@@ -47,7 +47,8 @@ LogCleaner::LogCleaner(CleanerConfig config, const Ports& ports)
       ports_(ports),
       backlog_(config_.times.interval),
       job_timer_(ports.reactor),
-      expiry_timer_(ports.reactor) {}
+      expiry_timer_(ports.reactor),
+      thread_(config_.has_thread ? std::make_unique<runtime::Reactor>("cleaner") : nullptr) {}
 
 std::unique_ptr<PartWorker> LogCleaner::make_worker() {
   return std::make_unique<CleanerInbox>(ports_.reactor, *this);
@@ -297,7 +298,6 @@ void LogCleaner::report() {
 }
 
 runtime::Scheduler& LogCleaner::worker() {
-  if (config_.has_thread && !thread_) thread_ = std::make_unique<runtime::Reactor>("cleaner");
   return thread_ ? *thread_ : ports_.reactor;
 }
 

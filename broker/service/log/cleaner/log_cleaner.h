@@ -93,7 +93,7 @@ class LogCleaner final : private GroupSink {
   bool has_lent_turn_ = false;
   std::atomic<bool> is_stopped_ = false;
   runtime::Timer job_timer_, expiry_timer_;
-  std::unique_ptr<runtime::Scheduler> thread_;  // started by the first pass
+  std::unique_ptr<runtime::Scheduler> thread_;  // null without `CleanerConfig::has_thread`
 };
 
 }  // namespace warren::service

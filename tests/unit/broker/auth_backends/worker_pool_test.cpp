@@ -4,6 +4,9 @@
 
 #include <future>
 
+#include "broker/auth_backends/host_lookup.h"
+#include "tests/support/no_new_threads.h"
+
 namespace warren::auth_backends {
 
 namespace {
@@ -45,6 +48,30 @@ TEST(AuthWorkerPool, AFullPoolRefusesAndStopDestroysTheCallbacks) {
   pool->stop();
   EXPECT_EQ(*refused, 3);
   EXPECT_EQ(refused.use_count(), 1);
+}
+
+TEST(AuthWorkerPool, ARequestIsAnOutageWhileNoThreadCanBeStarted) {
+  const auto pool = std::make_shared<WorkerPool>("test", 1, std::chrono::hours(1));
+  std::promise<auth::Decision> refused, allowed;
+  {
+    const NoNewThreads limit;
+    pool->decide([](Deadline) { return true; },
+                 [&](auth::Decision answer) { refused.set_value(answer); });
+  }
+  EXPECT_EQ(refused.get_future().get(), auth::Decision::unavailable);
+  pool->decide([](Deadline) { return true; },
+               [&](auth::Decision answer) { allowed.set_value(answer); });
+  EXPECT_EQ(allowed.get_future().get(), auth::decision_of(true));
+  pool->stop();
+}
+
+TEST(HostLookup, IsAnOutageWhileNoThreadCanBeStarted) {
+  const Deadline deadline = Deadline::clock::now() + std::chrono::hours(1);
+  {
+    const NoNewThreads limit;
+    EXPECT_TRUE(is_outage(look_up_host("localhost", 1, deadline)));
+  }
+  EXPECT_TRUE(look_up_host("localhost", 1, deadline));
 }
 
 }  // namespace

@@ -4,6 +4,9 @@
 
 #include <atomic>
 #include <future>
+#include <optional>
+
+#include "tests/support/no_new_threads.h"
 
 namespace warren::tls {
 namespace {
@@ -22,6 +25,17 @@ TEST(HandshakePool, ANewHandshakeWaitsForAPermitButLaterStepsDoNot) {
   released = true;
   held.reset();
   EXPECT_TRUE(second.get_future().get());
+}
+
+TEST(HandshakePool, StartsItsThreadsLaterIfTheSystemRefusesThem) {
+  std::promise<void> ran;
+  std::optional<NoNewThreads> limit(std::in_place);
+  HandshakePool pool(2, 1);
+  EXPECT_FALSE(pool.start_threads());
+  limit.reset();
+  ASSERT_TRUE(pool.start_threads());
+  pool.proceed([&] { ran.set_value(); });
+  ran.get_future().wait();
 }
 
 }  // namespace

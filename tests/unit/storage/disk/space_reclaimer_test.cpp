@@ -16,6 +16,7 @@
 #include "storage/live_entry_reader.h"
 #include "storage/log_records.h"
 #include "storage/snapshot_store.h"
+#include "tests/support/no_new_threads.h"
 #include "tests/unit/storage/fixture.h"
 
 namespace warren::storage {
@@ -484,6 +485,18 @@ TEST_F(SpaceReclaimerTest, TrimsNothingOfARecreatedGroup) {
       store.database->db().CompactRange(options, store.database->log(), nullptr, nullptr).ok());
   filter.stop();
   EXPECT_EQ(stored(20), body(20));
+}
+
+TEST_F(SpaceReclaimerTest, CopiesLaterIfNoThreadCanBeStarted) {
+  append_sparse_files();
+  const auto reclaimer = keeper();
+  {
+    const NoNewThreads limit;
+    reclaimer->look();
+  }
+  EXPECT_GT(file_bytes(), 500 * entry_bytes);
+  reclaimer->look();
+  EXPECT_TRUE(shrinks_below(250 * entry_bytes));
 }
 
 }  // namespace

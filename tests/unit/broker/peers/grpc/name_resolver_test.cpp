@@ -8,6 +8,8 @@
 #include <mutex>
 #include <semaphore>
 
+#include "tests/support/no_new_threads.h"
+
 namespace warren::peers {
 namespace {
 
@@ -126,6 +128,15 @@ TEST_F(NameResolverTest, StopsWithoutWaitingForALookup) {
   names.stop();
   EXPECT_EQ(found.get(), std::nullopt);
   EXPECT_EQ(resolve(1h).get(), std::nullopt);
+}
+
+TEST_F(NameResolverTest, AQueryFailsWithoutAThreadAndCanBeRepeated) {
+  server->answer(1, {{"10.0.0.7"}});
+  {
+    const NoNewThreads limit;
+    EXPECT_EQ(resolve(10ms).get(), std::nullopt);
+  }
+  EXPECT_EQ(resolve(1h).get(), "ipv4:10.0.0.7:25672");
 }
 
 }  // namespace

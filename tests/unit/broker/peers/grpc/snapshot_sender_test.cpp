@@ -14,6 +14,7 @@
 #include "proto/raft.grpc.pb.h"
 #include "storage/integrity/damage_reports.h"
 #include "storage/snapshot_store.h"
+#include "tests/support/no_new_threads.h"
 #include "tests/unit/storage/fixture.h"
 
 namespace warren::peers {
@@ -245,6 +246,15 @@ TEST_F(SnapshotSenderTest, NodeThatNobodyKnowsIsToldAsFailed) {
   auto nowhere = send(streams, 9);
   ASSERT_EQ(nowhere.wait_for(10s), std::future_status::ready);
   EXPECT_FALSE(nowhere.get());
+}
+
+TEST_F(SnapshotSenderTest, ATransferFailsWithoutAThreadAndCanBeRepeated) {
+  SnapshotSender streams(*store.database, *store.pool, way, [] { return false; });
+  {
+    const NoNewThreads limit;
+    EXPECT_FALSE(send(streams, 3).get());
+  }
+  EXPECT_TRUE(send(streams, 3).get());
 }
 
 }  // namespace
