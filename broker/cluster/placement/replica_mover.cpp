@@ -62,6 +62,7 @@ void ReplicaMover::keep_replica(const catalog::GroupInfo& info, BootTime now) {
 void ReplicaMover::hand_over(runtime::Task done, BootTime deadline) {
   handed_over_ = std::move(done);
   deadline_ = deadline;
+  offers_.clear();
 }
 
 void ReplicaMover::tick(BootTime now) {
@@ -94,18 +95,23 @@ bool ReplicaMover::wants_lead(NodeId id) const {
 }
 
 // Transfers each group to the voter that can take over with the least delay. Returns false if no
-// group is left to transfer.
+// group is left to transfer. A voter that has given a group back is stopping too.
 bool ReplicaMover::transfer_all(BootTime now) {
   bool any = false;
   for (const raft::GroupId group : with_.groups.driver().groups()) {
     Progress candidates = progress_of(GroupId(group.value));
-    std::erase_if(candidates, [](const auto& one) { return !one.voter || !one.recently_active; });
+    const raft::Term term = with_.groups.driver().status(group).term;
+    std::erase_if(candidates, [&](const raft::MemberProgress& one) {
+      const auto offer = offers_.find({group, one.member});
+      return !one.voter || !one.recently_active || (offer != offers_.end() && offer->second < term);
+    });
     if (candidates.empty()) continue;
     const auto rank = [this](const raft::MemberProgress& one) {
       return std::tuple(!one.is_slow, one.match, wants_lead(NodeId(one.member.node)));
     };
-    with_.groups.find(GroupId(group.value))
-        ->hand_over(std::ranges::max(candidates, {}, rank).member, now);
+    const raft::MemberId best = std::ranges::max(candidates, {}, rank).member;
+    if (with_.groups.find(GroupId(group.value))->hand_over(best, now))
+      offers_.try_emplace({group, best}, term);
     any = true;
   }
   return any;

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <utility>
 
 #include "broker/cluster/lane/lane_config.h"
 #include "broker/cluster/lane/leader_locator.h"
@@ -32,6 +33,7 @@ class ReplicaMover {
   void on_placement(BootTime now);
   void set_link_ranks(LinkRanks ranks);
   // `done` runs once the lane leads no group that another node could lead, or at the deadline.
+  // A group that comes back is not handed to the same member again.
   void hand_over(runtime::Task done, BootTime deadline);
   void tick(BootTime now);
   bool rests() const { return !handed_over_ && !stepping_; }
@@ -71,6 +73,8 @@ class ReplicaMover {
   CatalogIndex urged_;
   BootTime urged_until_{};
   runtime::Task handed_over_;
+  // The members to which hand_over() has offered a group, with the term of the first offer.
+  std::map<std::pair<raft::GroupId, raft::MemberId>, raft::Term> offers_;
   BootTime deadline_{};
 };
 

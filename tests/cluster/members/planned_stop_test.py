@@ -36,6 +36,23 @@ def test_a_pod_serves_until_the_missing_one_is_back(fleet: Fleet) -> None:
     assert second.has_all() and "stopping although" not in last.log()
 
 
+def test_nodes_that_stop_together_pass_no_leadership_in_circles(fleet: Fleet) -> None:
+    """Of two nodes, neither waits for the other. With few groups, an election is quick enough
+    for a group to be back before its node has noticed that it leads nothing."""
+    nodes = fleet.start(2, "warren.queue_groups = 1", founders=2)
+    nodes[0].fill(1)
+    before = max(group["term"] for group in nodes[0].rows("list_groups", "term"))
+    terminate(*nodes)
+    await_exit(*nodes)
+    for node in nodes:
+        node.start()
+    for node in nodes:
+        node.ready()
+    # Each node hands a group over twice. The rest is for the elections of a busy machine.
+    assert max(group["term"] for group in nodes[0].rows("list_groups", "term")) <= before + 20
+    assert nodes[0].bodies("q1") == "012"
+
+
 def test_a_pod_keeps_waiting_when_the_missing_node_is_forgotten(fleet: Fleet) -> None:
     first, second, last = fleet.start(3, TIMEOUT)
     first.wipe()
