@@ -161,6 +161,19 @@ void GroupLog::set_clock(raft::GroupId id, const ClockRecord& clock) {
   committer_.submit(std::move(commit));
 }
 
+void GroupLog::set_commit(raft::GroupId id, raft::Index index) {
+  raft::HardState& state = at(id).hard_state;
+  if (index <= state.commit) return;
+  state.commit = index;
+  Commit commit;
+  commit.fill = [this, id, record = encode(state)](rocksdb::WriteBatch& batch) {
+    batch.Put(database_.state(), state_key(StateTag::hard_state, id), record);
+  };
+  commit.bytes = entry_overhead;
+  commit.urgent = false;
+  committer_.submit(std::move(commit));
+}
+
 const std::optional<ClockRecord>& GroupLog::clock(raft::GroupId id) const {
   return at(id).clock;
 }

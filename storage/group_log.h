@@ -56,6 +56,8 @@ class GroupLog final : public raft::LogStore {
   void clear_abstain(raft::GroupId group);
   // Not waited for: durable within 200 ms.
   void set_clock(raft::GroupId group, const ClockRecord& clock);
+  // Likewise. REQUIRES: that entry is committed, and has been passed to write().
+  void set_commit(raft::GroupId group, raft::Index index);
   const std::optional<ClockRecord>& clock(raft::GroupId group) const;
 
   void write(std::uint64_t number, std::vector<raft::GroupWrite> writes) override;

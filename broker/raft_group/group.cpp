@@ -79,6 +79,10 @@ Result<void> Group::load(const raft::StoredGroup& stored, BootTime now) {
 }
 
 void Group::apply(std::span<const raft::Entry> entries, BootTime now) {
+  // Raft writes its commit index only with the next entry. A node that restarts without a quorum
+  // must not admit a user whom the last entry has deleted.
+  if (id_.value == catalog_group_id.value && !entries.empty())
+    context_.store.keep_commit(id_, entries.back().index);
   for (const raft::Entry& entry : entries) {
     if (installing_ == Install::empty_state) break;
     if (entry.kind == raft::EntryKind::no_op) no_op_term_ = entry.term;

@@ -59,6 +59,8 @@ class GroupStore {
   // Soon durable. Nothing: none was kept since the replica was created.
   virtual void keep_time(raft::GroupId group, const KeptTime& time) = 0;
   virtual std::optional<KeptTime> kept_time(raft::GroupId group) const = 0;
+  // Soon durable. A restart then applies the log up to this index, even without a leader.
+  virtual void keep_commit(raft::GroupId, raft::Index) {}
 
   // The contiguous log starts at `first` from now on. REQUIRES: a durable snapshot covers first
   // - 1.

@@ -34,6 +34,22 @@ def test_a_short_dead_timeout_replaces_no_consumer_before_its_lease_ends(fleet):
         assert time.monotonic() - heard_after > LEASE_S - 0.5
 
 
+def test_a_deleted_user_stays_deleted_after_a_restart_without_a_quorum(fleet):
+    node, *others = fleet.start(3)
+    api = Management(node.port + HTTP_OFFSET)
+    former = Management(node.port + HTTP_OFFSET, "former:password")
+    api.ask("PUT", "users/former", {"password": "password", "tags": "administrator"})
+    assert former.ask("GET", "whoami").status == 200
+    node.at_rest(3)
+    assert api.ask("DELETE", "users/former").status == 204
+    for other in others:
+        other.kill()
+    wait_until(lambda: api.ask("GET", "warren/ready").status == 503, what="the lease to expire")
+    node.kill().starts_and_says("have no majority")
+    assert api.ask("GET", "whoami").status == 200
+    assert former.ask("GET", "whoami").status == 401
+
+
 def test_a_change_that_is_refused_without_a_quorum_never_takes_effect(fleet):
     node, *others = fleet.start(3)
     node.fill()

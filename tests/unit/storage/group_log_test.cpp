@@ -123,6 +123,17 @@ TEST_F(GroupLogTest, WritesEveryCommitIndexOfGroupZero) {
   EXPECT_EQ(decode_hard_state(stored).value_or(raft::HardState()).commit, Index(2));
 }
 
+TEST_F(GroupLogTest, ACommitIndexOfItsOwnKeepsTheVoteAndNeverFalls) {
+  raft::GroupWrite write = append_write(3, 1, 4);
+  write.hard_state = raft::HardState{Term(3), {2, 88, 6}, Index(2)};
+  store->write({write});
+  store->log->set_commit(group_one, Index(4));
+  store->log->set_commit(group_one, Index(3));
+  store->wait_written();
+  reopen();
+  EXPECT_EQ(store->load(group_one).hard_state, (raft::HardState{Term(3), {2, 88, 6}, Index(4)}));
+}
+
 TEST_F(GroupLogTest, FindsEverythingAgainAfterARestart) {
   raft::GroupWrite write = append_write(3, 1, 4);
   write.hard_state = raft::HardState{Term(3), {2, 88, 6}, Index(2)};
