@@ -1,5 +1,6 @@
 #include "broker/queue_group/queue_replica.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -61,6 +62,7 @@ raft_group::EntryReader QueueReplica::reader() {
           is_replicated = !is_local(id_)](const std::vector<storage::ReadEntry>& entries) {
     std::vector<std::pair<EntryIndex, std::shared_ptr<const EntryContents>>> decoded;
     std::vector<EntryIndex> unreadable;  // a repair may still provide these
+    std::vector<EntryIndex> undecodable;
     bool damaged = false;
     for (const storage::ReadEntry& one : entries) {
       if (!one.error.empty() && is_replicated) {
@@ -68,9 +70,11 @@ raft_group::EntryReader QueueReplica::reader() {
         continue;
       }
       decoded.emplace_back(one.index.value, contents_read(one));
-      damaged |= !one.error.empty() || (one.entry && !decoded.back().second);
+      const bool is_undecodable = one.entry && !decoded.back().second;
+      if (is_undecodable) undecodable.emplace_back(one.index.value);
+      damaged |= !one.error.empty() || is_undecodable;
     }
-    return [this, asker, damaged, unreadable, decoded = std::move(decoded)] {
+    return [this, asker, damaged, unreadable, undecodable, decoded = std::move(decoded)] {
       if (asker.expired()) return;
       for (const EntryIndex index : unreadable)
         as_leader([&] { leader_->on_unreadable(index); });
@@ -82,7 +86,9 @@ raft_group::EntryReader QueueReplica::reader() {
           // a damaged page of a local group, or before a forced recovery. Others wait.
           if (is_local(id_))
             CHECK(damaged, "group {}: entry {} is in no page", id_, index);
-          else if (damaged || index > catalog::may_lack_through(*setting_.catalog, id_))
+          else if (std::ranges::count(undecodable, index) != 0)
+            return ports_.repair_entry(index);
+          else if (index > catalog::may_lack_through(*setting_.catalog, id_))
             return leader_->on_unreadable(index);
           leader_->on_contents(index, nullptr);
         });

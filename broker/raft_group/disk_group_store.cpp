@@ -69,6 +69,12 @@ void DiskGroupStore::read_entries(raft::GroupId group, std::vector<raft::Index> 
   log_.read_entries_async(group, std::move(indexes), std::move(digest), storage::EntryData::lent);
 }
 
+void DiskGroupStore::repair_entry(raft::GroupId group, raft::Index index,
+                                  const EntryReader& reader) {
+  held_.emplace(std::pair(group, index), reader);
+  storage::report_damage(database_, {group, index, storage::undecodable_entry});
+}
+
 void DiskGroupStore::run_in_background(raft::GroupId, BackgroundJob job) {
   pool_.submit_background(
       [post = post_, job = std::move(job)](storage::Database&) { post(job()); });

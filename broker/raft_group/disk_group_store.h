@@ -52,6 +52,7 @@ class DiskGroupStore final : public GroupStore {
   // `reader` is called again for each of them, by release_reads().
   void read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
                     EntryReader reader) override;
+  void repair_entry(raft::GroupId group, raft::Index index, const EntryReader& reader) override;
   void scan_entries(raft::GroupId group, const std::vector<raft::Index>& indexes,
                     std::size_t max_bytes, EntryReader reader) override {
     log_.scan_entries(group, indexes, max_bytes, std::move(reader));

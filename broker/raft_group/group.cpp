@@ -409,4 +409,8 @@ void Group::read_entries(std::vector<EntryIndex> entries) {
   context_.store.read_entries(id_, std::move(indexes), replica_.reader());
 }
 
+void Group::repair_entry(EntryIndex entry) {
+  context_.store.repair_entry(id_, raft::Index(entry.value), replica_.reader());
+}
+
 }  // namespace warren::raft_group

@@ -151,6 +151,7 @@ class Group final : private Ports {
   raft::ProposeResult propose(std::shared_ptr<const std::string> entry) override;
   void send(session::ToClient message) override;
   void read_entries(std::vector<EntryIndex> entries) override;
+  void repair_entry(EntryIndex entry) override;
   std::optional<BootTime> led_at() const override { return rounds_.led_at(); }
   BootTime lease_ends() const override { return rounds_.lease_ends(); }
   void send_heartbeats() override { context_.driver.read_index(id_, 0); }

@@ -71,6 +71,9 @@ class GroupStore {
   // The entries' data may be lent: see storage::ReadEntry.
   virtual void read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
                             EntryReader reader) = 0;
+  // Treats an entry as damaged, because `reader` could not decode it. `reader` is called again with
+  // another replica's copy, or with an error if there is none.
+  virtual void repair_entry(raft::GroupId, raft::Index, const EntryReader& /*reader*/) {}
   // Reads these entries in order, at least one, and stops after the one that reaches `max_bytes`.
   // Unlike read_entries(), it calls `reader` once, and passes absent and damaged entries too.
   virtual void scan_entries(raft::GroupId group, const std::vector<raft::Index>& indexes,

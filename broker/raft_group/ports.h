@@ -26,6 +26,8 @@ class Ports {
   virtual void send(session::ToClient message) = 0;
   // Asynchronous: the entries are passed to Replica::reader() later.
   virtual void read_entries(std::vector<EntryIndex> entries) = 0;
+  // For an entry that was read, but cannot be decoded. It is passed to the reader again later.
+  virtual void repair_entry(EntryIndex) {}
   // The latest time at which, as a quorum has since confirmed, there was no other leader.
   virtual std::optional<BootTime> led_at() const = 0;
   // Until this time, no later leader redelivers what this one may deliver.

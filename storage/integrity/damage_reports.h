@@ -28,6 +28,8 @@ struct Damage {
 
 // The text for an entry that its group's state names, but that the store does not have.
 inline constexpr char missing_entry[] = "the entry is missing in the store";
+// The text for such an entry whose messages cannot be decoded.
+inline constexpr char undecodable_entry[] = "its checksum is valid, but it cannot be decoded";
 
 // Returns the first table or blob file that an error mentions, such as "000012.sst", or an empty
 // string.

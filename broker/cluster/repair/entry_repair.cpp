@@ -4,6 +4,7 @@
 
 #include "broker/cluster/lane/needed_entries.h"
 #include "broker/peers/raft_codec.h"
+#include "broker/queue_group/entry_contents.h"
 
 namespace warren::cluster {
 
@@ -20,6 +21,12 @@ constexpr int max_doublings = 6;
 // Allow a few failures: a copy that is too new soon becomes usable, and peers need a moment to
 // connect after a start.
 constexpr int failures_until_stuck = 4;
+
+// The group has decoded an entry that it names, so this copy was damaged before it got its
+// checksum.
+bool is_undecodable(const raft_group::Group& group, const raft::Entry& entry) {
+  return group.replica().names(EntryIndex(entry.index.value)) && !queue_group::contents_of(entry);
+}
 
 }  // namespace
 
@@ -79,6 +86,8 @@ void EntryRepair::read_own(Key key, OnRead done) {
   auto on_lane = [this, key, was_in_log, done = std::move(done)](const storage::ReadEntry& read) {
     const raft_group::Group* group = find(key);
     if (group == nullptr) return done({key.second, std::nullopt, {}}, {});
+    if (read.entry && is_undecodable(*group, *read.entry))
+      return done({key.second, std::nullopt, storage::undecodable_entry}, {});
     const bool complete = was_in_log && key.second >= store_.first(key.first);
     const auto& failure = group->suspension().current();
     const raft::Index snapshot = failure ? failure->step.index : group->snapshots().index();
@@ -186,7 +195,7 @@ bool EntryRepair::use(Key key, const EntryCopy& copy) {
   const CopyUse verdict = judge_copy({in_log ? store_.log().term(id, index) : std::nullopt, index,
                                       raft::Index(group->replica().state().applied().value)},
                                      copy);
-  if (verdict == CopyUse::none) return false;
+  if (verdict == CopyUse::none || is_undecodable(*group, copy.entry)) return false;
   store_.release_reads(id, {index, copy.entry, {}});
   // A snapshot install replaces the log, and an unreferenced entry may have just been deleted.
   if (verdict != CopyUse::store || group->has_snapshot_under_way() ||

@@ -52,25 +52,35 @@ void EntryLoader::complete(EntryLoad& load, std::shared_ptr<const EntryContents>
 
 void EntryLoader::flush() {
   if (to_read_.empty()) return;
+  setting_.store.read_entries(raft::GroupId(group_.value), std::exchange(to_read_, {}), reader());
+}
+
+raft_group::EntryReader EntryLoader::reader() {
   struct Decoded {
     EntryIndex entry;
     std::shared_ptr<const EntryContents> contents;
     bool is_damaged = false;
+    bool is_stored = false;
   };
-  const auto decode = [this, alive = std::weak_ptr(alive_)](
-                          const std::vector<storage::ReadEntry>& reads) -> std::function<void()> {
+  return [this, alive = std::weak_ptr(alive_)](
+             const std::vector<storage::ReadEntry>& reads) -> std::function<void()> {
     std::vector<Decoded> decoded;
     decoded.reserve(reads.size());
     for (const storage::ReadEntry& read : reads)
-      decoded.push_back({EntryIndex(read.index.value), contents_read(read), !read.error.empty()});
+      decoded.push_back({EntryIndex(read.index.value), contents_read(read), !read.error.empty(),
+                         read.entry.has_value()});
     return [this, alive, decoded = std::move(decoded)] {
       if (alive.expired()) return;
-      for (const Decoded& one : decoded)
-        on_read(one.entry, one.contents, one.is_damaged);
+      for (const Decoded& one : decoded) {
+        const bool is_undecodable = one.is_stored && !one.contents && replica_.names(one.entry);
+        on_read(one.entry, one.contents, one.is_damaged || is_undecodable);
+        if (is_undecodable)
+          setting_.store.repair_entry(raft::GroupId(group_.value), raft::Index(one.entry.value),
+                                      reader());
+      }
       setting_.wake();
     };
   };
-  setting_.store.read_entries(raft::GroupId(group_.value), std::exchange(to_read_, {}), decode);
 }
 
 void EntryLoader::on_read(EntryIndex entry, std::shared_ptr<const EntryContents> contents,

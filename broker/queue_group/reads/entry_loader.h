@@ -73,6 +73,7 @@ class EntryLoader {
   void forget_unused();
 
  private:
+  raft_group::EntryReader reader();
   std::shared_ptr<const EntryContents> cached(EntryIndex entry) const;
   void remember(EntryIndex entry, const std::shared_ptr<const EntryContents>& contents,
                 CameFrom from);

@@ -83,8 +83,8 @@ def empty_table_of_snapshots(node):
     return table
 
 
-def delete_entry(node, index):
-    """Leaves a gap in group 1 of a stopped node, as a snapshot from 0.5.0 could."""
+def replace_entry(node, index, record):
+    """In group 1 of a stopped node. None leaves a gap, as a snapshot from 0.5.0 could."""
     library = ctypes.CDLL("librocksdb.so")
     error = ctypes.c_char_p()
 
@@ -102,11 +102,21 @@ def delete_entry(node, index):
     store = call("open_column_families", options, bytes(node.data / "store"), 4, names,
                  (ctypes.c_void_p * 4)(*[options] * 4), families, ctypes.byref(error))
     key = struct.pack(">IQI", 1, index, 0)
-    call("delete_cf", store, call("writeoptions_create"), ctypes.c_void_p(families[1]), key,
-         ctypes.c_size_t(len(key)), ctypes.byref(error))
+    value = () if record is None else (record, ctypes.c_size_t(len(record)))
+    call("put_cf" if value else "delete_cf", store, call("writeoptions_create"),
+         ctypes.c_void_p(families[1]), key, ctypes.c_size_t(len(key)), *value, ctypes.byref(error))
     for family in families:
         call("column_family_handle_destroy", ctypes.c_void_p(family))
     call("close", store)
+
+
+def delete_entry(node, index):
+    replace_entry(node, index, None)
+
+
+def make_undecodable(node, index):
+    """The record has a valid checksum, term and kind."""
+    replace_entry(node, index, b"\x01\x01" + b"\xff" * 20)
 
 
 def publish_small(node):
@@ -226,6 +236,32 @@ def test_a_leader_fetches_an_entry_that_it_lacks(fleet, recovered):
         channel = connection.channel()
         assert [channel.basic_get("small")[2] for _ in small] == small
     one.says("damaged entries: 1 repaired")
+
+
+def test_a_leader_replaces_an_entry_that_it_cannot_decode(fleet):
+    one = fleet.start(3, *SETTINGS, "warren.queue_groups = 1")[0]
+    small = publish_small(one)
+    write_files(one)
+    make_undecodable(one.kill(), COUNT // 2)
+    lead(one.start().ready(), "small")
+    with one.connect() as connection:
+        deliveries = connection.channel().consume("small", inactivity_timeout=timing.HANG_S)
+        for message in small:
+            assert next(deliveries)[2] == message
+    one.says("damaged entries: 1 repaired")
+    assert f"entry {COUNT // 2} is damaged on disk (its checksum is valid" in one.log()
+
+
+def test_a_single_node_names_the_queue_of_an_entry_that_it_cannot_decode(fleet):
+    [node] = fleet.start(1, *SETTINGS, "warren.queue_groups = 1", founders=1)
+    publish_small(node)
+    write_files(node)
+    make_undecodable(node.kill(), COUNT // 2)
+    connection = node.start().ready().connect()
+    connection.channel().basic_consume("small", lambda *_: None)
+    node.says("Affected: 1 messages of queue 'small'")
+    queue = node.queues()["small"]
+    assert queue["messages_ready"] + queue["messages_unacknowledged"] == COUNT
 
 
 def lose_a_message_in_a_forced_recovery(fleet):
