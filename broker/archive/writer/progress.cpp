@@ -12,7 +12,7 @@ constexpr int most_gaps = 32;
 // States take at most this share of what a group uploads.
 constexpr std::uint64_t log_per_state_byte = 8;
 
-// The log has runs that lack entries which this state names.
+// The log has runs that lack entries which this state names, or a later reset.
 bool needs_state(const proto::ArchivedGroup& group) {
   return group.state().index() < group.exact_from();
 }

@@ -24,6 +24,11 @@ struct Scan {
   std::string error;
 };
 
+bool is_reset_entry(const storage::ReadEntry& read) {
+  return read.entry &&
+         (read.lender ? read.lent_data : read.entry->bytes()).starts_with(raft_group::reset_marker);
+}
+
 std::unexpected<Error> cannot_read(GroupId group, std::string_view why) {
   return fail(
       ReplyCode::internal_error,
@@ -115,6 +120,7 @@ void read_run(cluster::Lane& lane, const RunOrder& order, const bucket::Finished
     for (const storage::ReadEntry& read : reads) {
       if (!read.entry) scan->absent.push_back(read.index);
       if (!read.error.empty()) scan->error = read.error;
+      if (is_reset_entry(read)) scan->run.reset_at = read.index;
     }
     return [=, &lane] { finish_run(lane, order, is_sparse, *scan, done); };
   };

@@ -119,7 +119,9 @@ void Uploader::on_run(Result<ReadRun> run) {
   read.set_group(task.group());
   read.set_through(run->head.through.value);
   read.set_term(run->term.value);
-  read.set_exact_from(std::max(read.exact_from(), run->head.exact_from.value));
+  // With a state from before a reset, a restored node would apply the entry that has failed.
+  read.set_exact_from(
+      std::max({read.exact_from(), run->head.exact_from.value, run->reset_at.value}));
   read.set_bytes(read.bytes() + run->payload.size());
   read.set_live_bytes(run->live_bytes);
   task.set_after(read.through());

@@ -269,6 +269,28 @@ def test_it_continues_with_a_failed_group_and_after_that_is_given_up(
     assert node.bodies("q1") == "012inject-bug"
 
 
+def test_a_group_that_is_given_up_between_two_cuts_does_not_crash_the_restored_node(
+        fleet: Fleet, folder: pathlib.Path) -> None:
+    """A node that has restarted takes no cut until it has read the archive."""
+    [source], node = injected_bug.start(fleet, 1), fleet.nodes[1]
+    mount = folder.with_name("mount")
+    mount.symlink_to(folder)
+    archiving.start(source, url := f"file:{mount}/orders")
+    mount.unlink()
+    connection = injected_bug.suspend([source], source)
+    source.ctl("give_up_group", 1, "fleet")
+    del connection
+    publish(source, "q1", "new")
+    mount.symlink_to(folder)
+    await_moment(source)
+    source.kill()
+
+    archiving.begin_restore(node, url, server=BUGGY)
+    injected_bug.restart_until([node], "serves clients")
+    assert (node.ready().bodies("q1"), node.bodies("q2")) == ("new", "012")
+    assert injected_bug.CRASHED not in node.log()
+
+
 def test_a_stopped_archive_stays_and_can_be_started_again(
         fleet: Fleet, url: str, folder: pathlib.Path) -> None:
     source, node = fleet.nodes[:2]
