@@ -15,6 +15,7 @@ namespace warren::storage {
 namespace {
 
 constexpr char runs_key[] = "runs";
+constexpr char forgotten_key[] = "forgotten";
 constexpr char own_key[] = "own";
 constexpr std::string_view peer_prefix = "peer";
 // A peer that was down for more of this node's restarts than this cannot be compared with it.
@@ -54,9 +55,15 @@ std::expected<std::unique_ptr<DiskStoreHistory>, OpenError> DiskStoreHistory::be
   std::vector<StorePosition>& runs = history->runs_;
   if (!runs.empty()) runs.back().sequence = database.db().GetLatestSequenceNumber();
   runs.push_back({runs.empty() ? 1 : runs.back().run + 1, random_id(), 0});
-  if (runs.size() > kept_runs) runs.erase(runs.begin());
+  // Both lists together must have no gap.
+  if (std::vector<StorePosition>& forgotten = history->forgotten_;
+      forgotten.size() + runs.size() > kept_runs) {
+    std::vector<StorePosition>& oldest = forgotten.empty() ? runs : forgotten;
+    oldest.erase(oldest.begin());
+    history->save_runs(forgotten_key, forgotten);
+  }
   if (database.loss() == Loss::none)
-    history->save_runs();
+    history->save_runs(runs_key, runs);
   else
     history->forget_runs(0);
   committer.flush();
@@ -70,9 +77,9 @@ bool DiskStoreHistory::load() {
   for (records->SeekToFirst(); records->Valid(); records->Next()) {
     const std::string_view key = records->key().ToStringView();
     Decoder in(records->value().ToStringView());
-    if (key == runs_key) {
+    if (key == runs_key || key == forgotten_key) {
       while (in.ok() && !in.done())
-        runs_.push_back(read_position(in));
+        (key == runs_key ? runs_ : forgotten_).push_back(read_position(in));
     } else if (key.starts_with(peer_prefix)) {
       peers_[Decoder(key.substr(peer_prefix.size())).u32()] = read_peer(in);
     } else if (key == own_key) {
@@ -83,17 +90,19 @@ bool DiskStoreHistory::load() {
   return records->status().ok();
 }
 
-void DiskStoreHistory::save_runs() {
+void DiskStoreHistory::save_runs(const char* key, const std::vector<StorePosition>& runs) {
   Encoder out;
-  for (const StorePosition& run : runs_)
+  for (const StorePosition& run : runs)
     write(out, run);
-  put(runs_key, out.take());
+  put(key, out.take());
 }
 
 void DiskStoreHistory::forget_runs(std::uint64_t lost_run) {
   const StorePosition current = runs_.back();
+  forgotten_.append_range(runs_);
+  save_runs(forgotten_key, forgotten_);
   runs_ = {{first_run_after(std::max(lost_run, current.run)), random_id(), current.sequence}};
-  save_runs();
+  save_runs(runs_key, runs_);
 }
 
 // Writes that only record a peer's position do not advance this node's position. Otherwise idle

@@ -24,6 +24,7 @@ class DiskStoreHistory final : public StoreHistory {
 
   std::span<const StorePosition> runs() override;
   void forget_runs(std::uint64_t lost_run) override;
+  std::span<const StorePosition> forgotten_runs() const override { return forgotten_; }
   const std::map<std::uint32_t, PeerPosition>& peers() const override { return peers_; }
   std::optional<PeerPosition> peer(std::uint32_t node) const override;
   void remember(std::uint32_t node, const PeerPosition& peer) override;
@@ -36,12 +37,12 @@ class DiskStoreHistory final : public StoreHistory {
       : database_(database), committer_(committer) {}
 
   bool load();
-  void save_runs();
+  void save_runs(const char* key, const std::vector<StorePosition>& runs);
   void put(std::string key, std::string value);
 
   Database& database_;
   Committer& committer_;
-  std::vector<StorePosition> runs_;
+  std::vector<StorePosition> runs_, forgotten_;
   std::map<std::uint32_t, PeerPosition> peers_;
   OwnHistory own_;
   std::uint64_t own_writes_ = 0;  // since the position last advanced; one sequence number each

@@ -25,6 +25,13 @@ bool is_behind(std::span<const StorePosition> runs, const StorePosition& reporte
   return own.run_id != reported.run_id || own.sequence < reported.sequence;
 }
 
+bool StoreHistory::has_lost(const StorePosition& position) {
+  std::vector<StorePosition> all(std::from_range, forgotten_runs());
+  all.append_range(runs());
+  const auto same = std::ranges::find(all, position.run_id, &StorePosition::run_id);
+  return same != all.end() ? same->sequence < position.sequence : position.run >= all.front().run;
+}
+
 std::uint64_t last_common_run(std::span<const StorePosition> one,
                               std::span<const StorePosition> other) {
   std::uint64_t last = 0;

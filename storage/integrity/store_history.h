@@ -70,6 +70,11 @@ class StoreHistory {
   // renumbers the current one to first_run_after(`lost_run`), so that a peer that was down does not
   // report the same loss again. Written asynchronously.
   virtual void forget_runs(std::uint64_t lost_run) = 0;
+  // The ends of the runs that forget_runs() has taken from runs(), oldest first.
+  virtual std::span<const StorePosition> forgotten_runs() const { return {}; }
+  // Whether this store has lost an earlier position of its own, even if that loss has been handled.
+  // Also returns false if the position is too old to compare.
+  bool has_lost(const StorePosition& position);
 
   // Indexed by node. Writes become durable in the order of the calls.
   virtual const std::map<std::uint32_t, PeerPosition>& peers() const = 0;

@@ -21,6 +21,7 @@ class SimHistory final : public storage::StoreHistory {
     std::vector<storage::StorePosition> runs;
     std::map<std::uint32_t, storage::PeerPosition> peers;
     storage::OwnHistory own;
+    std::vector<storage::StorePosition> forgotten;
   };
 
   explicit SimHistory(std::deque<SimStore>& stores) : stores_(stores) {}
@@ -35,6 +36,7 @@ class SimHistory final : public storage::StoreHistory {
   void restart_after_loss() {
     if (records_.runs.empty()) return;
     const storage::StorePosition last = runs().back();
+    records_.forgotten.append_range(records_.runs);
     records_.runs = {{.run = storage::first_run_after(last.run), .sequence = last.sequence}};
   }
   Records records() {
@@ -66,11 +68,15 @@ class SimHistory final : public storage::StoreHistory {
                                       current.run_id + (1ULL << 32), current.sequence};
     // Like the real store, renumber immediately. The change is durable only after earlier writes.
     if (!durable_) durable_ = records_;
+    records_.forgotten.append_range(records_.runs);
     records_.runs = {next};
     when_durable([this, written = records_] {
       durable_ = written;
       if (records_.runs.back().run == written.runs.back().run) durable_.reset();
     });
+  }
+  std::span<const storage::StorePosition> forgotten_runs() const override {
+    return records_.forgotten;
   }
   const std::map<std::uint32_t, storage::PeerPosition>& peers() const override {
     return records_.peers;

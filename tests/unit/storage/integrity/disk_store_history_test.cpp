@@ -73,6 +73,26 @@ TEST(DiskStoreHistory, ALossThatWasHandledIsNotReportedAgain) {
   EXPECT_FALSE(run.is_behind(also_lost));
 }
 
+TEST(DiskStoreHistory, ACopyThatIsNoticedStillKnowsWhatItHasLost) {
+  const TempDir dir, copy;
+  StorePosition before, after;
+  {
+    OneRun run(dir.path());
+    before = run.write();
+    fs::copy(dir.path(), copy.path());
+    after = run.write();
+  }
+  const StorePosition later_run = OneRun(dir.path()).write();
+  for (int start = 0; start < 2; ++start) {
+    OneRun restored(copy.path());
+    restored.history->forget_runs(later_run.run);
+    EXPECT_FALSE(restored.history->has_lost(restored.write()));
+    EXPECT_FALSE(restored.history->has_lost(before));
+    EXPECT_TRUE(restored.history->has_lost(after));
+    EXPECT_TRUE(restored.history->has_lost(later_run));
+  }
+}
+
 TEST(DiskStoreHistory, RemembersPeersWithoutAdvancingItsOwnPosition) {
   const TempDir dir;
   const PeerPosition peer{77, {3, 0xabcdef, 1234}, {{1, 5, 10}, {2, 6, 20}}, 3, 2, true};
