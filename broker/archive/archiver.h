@@ -21,6 +21,9 @@ class NodeStatus;
 namespace warren::peers {
 class Wire;
 }
+namespace warren::storage {
+class StoreHistory;
+}
 
 namespace warren::archive {
 
@@ -29,6 +32,8 @@ struct Surroundings {
   cluster::Lanes& lanes;
   peers::Wire& wire;
   cluster::NodeStatus& node_status;
+  DiskId disk;
+  storage::StoreHistory& history;  // of that disk; on the catalog's reactor
   bucket::OpenBucket open_bucket;
   std::function<void(catalog::Command, Done<catalog::Outcome>)> define;  // on the catalog's reactor
 };

@@ -360,7 +360,7 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
   peers_->join(belonging->cluster_id, status_.self, *rollback_guard_, backend_->snapshots());
   rollback_guard_->start();
   query_server_->start(*peers_, backend_->backend().lanes());
-  archive_->start(backend_->backend(), *peers_);
+  archive_->start(backend_->backend(), *peers_, member.disk, *history_);
   metrics_->on_loaded(backend_->backend().lanes());
   lifecycle_->on_loaded(*belonging, backend_->backend().lanes());
   // Once the store is marked, the older node is the one that has to give way.

@@ -90,7 +90,7 @@ void Process::make_archiver() {
   archiver_ = std::make_unique<archive::Archiver>(
       cluster_.archive_config,
       archive::Surroundings{
-          lanes(), wire_, standing_,
+          lanes(), wire_, standing_, DiskId(machine_.member.disk), machine_.history,
           [this, sender](const std::string&) { return cluster_.open_bucket(sender); },
           std::bind_front(&service::Definitions::define, &of_catalog)});
 }

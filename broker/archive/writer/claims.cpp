@@ -74,13 +74,12 @@ void renew_claim(BucketClient& bucket, const Timeline& timeline, const ClusterId
                  const Done<Timelines>& done) {
   const auto on_listed = [=, &bucket](const Result<Timelines>& claims) {
     if (!claims) return done(claims);
-    Timelines earlier = *claims;
-    std::erase_if(earlier, [&](const Timeline& one) { return one.name() >= timeline.name(); });
-    if (std::ranges::count(*claims, timeline) != 0) return done(earlier);
-    if (std::ranges::count(earlier, timeline.started_ms, &Timeline::started_ms) == 0)
+    Timelines others = *claims;
+    if (std::erase(others, timeline) != 0) return done(others);
+    if (std::ranges::count(others, timeline.started_ms, &Timeline::started_ms) == 0)
       return done(claim_is_missing());
     write_claim(bucket, timeline, former_ids, [=](const Result<void>& written) {
-      done(written.transform([&] { return earlier; }));
+      done(written.transform([&] { return others; }));
     });
   };
   list_claims(bucket, timeline.cluster_id, former_ids, on_listed);

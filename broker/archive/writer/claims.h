@@ -19,7 +19,7 @@ using Timelines = std::vector<Timeline>;
 // Claims a new timeline. It begins at `timeline.started_ms`, or after the existing ones.
 void claim_new(BucketClient& bucket, Timeline timeline, const ClusterIds& former_ids,
                const Done<Timeline>& done);
-// Returns the earlier timelines, oldest first. Fails if the claim is gone. After a forced recovery,
+// Returns the other timelines, oldest first. Fails if the claim is gone. After a forced recovery,
 // it claims the new timeline.
 void renew_claim(BucketClient& bucket, const Timeline& timeline, const ClusterIds& former_ids,
                  const Done<Timelines>& done);

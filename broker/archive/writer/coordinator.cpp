@@ -5,6 +5,7 @@
 
 #include "broker/archive/format/objects.h"
 #include "broker/archive/writer/claims.h"
+#include "broker/archive/writer/witnesses.h"
 #include "broker/catalog/failed_groups.h"
 #include "broker/cluster/lane/lanes.h"
 #include "broker/runtime/log.h"
@@ -104,9 +105,9 @@ void Coordinator::check_claim() {
     bucket_.emplace(inbox_.reactor(), *opened);
   }
   renew_claim(*bucket_, with_.timeline, with_.around.node_status.catalog()->layout().former_ids,
-              [this](const Result<Timelines>& earlier) {
-                if (!earlier || progress_) return on_checked(earlier.transform([](auto&) {}));
-                load_start(*bucket_, with_.timeline, *earlier,
+              [this](const Result<Timelines>& others) {
+                if (!others) return on_checked(std::unexpected(others.error()));
+                load_start(*bucket_, with_.timeline, *others,
                            std::bind_front(&Coordinator::on_loaded, this));
               });
 }
@@ -117,19 +118,32 @@ void Coordinator::on_checked(const Result<void>& claimed) {
   work_.claim.end(now() + (claimed ? with_.config.claim_period : failure_delay));
 }
 
-void Coordinator::on_loaded(Result<StartingPoint> start) {
+// Each check of the claim reads the newest record, because a clone may write beside this cluster.
+void Coordinator::on_loaded(const Result<StartingPoint>& start) {
   if (!start) return on_checked(std::unexpected(start.error()));
-  // Unless a successor has written it, that record is from a future that this cluster has lost.
-  if (start->number > with_.last_number)
-    return confirm_lead([this](const Result<void>& leads) {
-      work_.claim.end(now() + failure_delay);
-      if (leads) halt();
-    });
+  if (start->number > with_.last_number) return on_foreign_record();
+  if (progress_) return on_checked({});
+  find_rollback(with_.around, start->record.witnesses(),
+                inbox_.to([this, record = start->record](const Result<bool>& is_rolled_back) {
+                  if (!is_rolled_back) return on_checked(std::unexpected(is_rolled_back.error()));
+                  *is_rolled_back ? on_foreign_record() : continue_from(record);
+                }));
+}
+
+// Unless a successor has written it, that record is from a future that this cluster has lost.
+void Coordinator::on_foreign_record() {
+  confirm_lead([this](const Result<void>& leads) {
+    work_.claim.end(now() + failure_delay);
+    if (leads) halt();
+  });
+}
+
+void Coordinator::continue_from(proto::ArchiveRecord record) {
   on_checked({});
-  proto::ArchiveSummary& summary = *start->record.mutable_summary();
+  proto::ArchiveSummary& summary = *record.mutable_summary();
   if (with_.heard.newest_time() == summary.newest_time())
     summary.set_unchanged_until(std::max(summary.unchanged_until(), with_.heard.unchanged_until()));
-  progress_.emplace(with_.config, std::move(start->record));
+  progress_.emplace(with_.config, std::move(record));
   jobs_.emplace(JobScheduler::Parts{with_.around, setting_, name_, *progress_, problems_,
                                     with_.last_number, [this] { advance(); }});
   tick();
@@ -226,6 +240,7 @@ void Coordinator::write_record() {
   record->set_level(catalog->level().value);
   record->set_cluster_name(catalog->cluster_name());
   record->set_open_number(jobs_->open_number());
+  *record->mutable_witnesses() = cuts_.witnesses();
   const std::uint64_t first_ms = record->moments().empty() ? 0 : record->moments(0).time();
   const std::string name = RecordName{++with_.last_number, first_ms, stamp()}.in(name_);
   const auto on_written = [this, record](const Result<void>& written) {

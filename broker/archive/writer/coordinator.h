@@ -51,7 +51,9 @@ class Coordinator {
   void tick_for_next_cut();
   void check_claim();
   void on_checked(const Result<void>& claimed);
-  void on_loaded(Result<StartingPoint> start);
+  void on_loaded(const Result<StartingPoint>& start);
+  void on_foreign_record();
+  void continue_from(proto::ArchiveRecord record);
   void halt();
   proto::ArchiveSurveyRequest news();
   void survey();

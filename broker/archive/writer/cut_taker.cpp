@@ -33,6 +33,7 @@ Result<Leaders> if_complete(const Leaders& leaders) {
 }  // namespace
 
 struct CutTaker::Round {
+  Number survey = 0;
   std::set<NodeId> nodes;
   std::atomic<std::size_t> unheld{0};  // any thread
   std::atomic<bool> has_expired{false};
@@ -52,8 +53,11 @@ void CutTaker::survey(const proto::ArchiveSurveyRequest& request, std::size_t gr
   };
   const std::vector<NodeId> nodes = wire_.responsive_nodes();
   const auto survey = std::make_shared<Survey>(Leaders(groups), nodes.size(), std::move(done));
+  if (groups > 0) surveyed_ = request.number();
   for (const NodeId node : nodes) {
-    const auto on_reply = [survey, node](const std::optional<proto::ArchiveSurveyReply>& reply) {
+    const auto on_reply = [this, survey, node, number = request.number()](
+                              const std::optional<proto::ArchiveSurveyReply>& reply) {
+      if (reply && number > heard_[node].survey) heard_[node] = {number, reply->witness()};
       if (reply) add_leaders(survey->leaders, node, reply->led());
       const Result<Leaders> leaders = if_complete(survey->leaders);
       if ((--survey->unanswered == 0 || leaders) && survey->done)
@@ -68,6 +72,7 @@ void CutTaker::survey(const proto::ArchiveSurveyRequest& request, std::size_t gr
 void CutTaker::cut(const proto::ReleaseCommitsRequest& request, const Leaders& surveyed,
                    const Done<Leaders>& done) {
   const auto round = std::make_shared<Round>();
+  round->survey = surveyed_;
   for (const Leader& leader : surveyed)
     round->nodes.insert(leader.node);
   round->unheld = round->unreleased = round->nodes.size();
@@ -104,10 +109,21 @@ void CutTaker::on_released(const Round& round, const Done<Leaders>& done) {
   hold_limit_ = std::clamp(round.has_expired ? 2 * hold_limit_ : hold_limit_ * 31 / 32,
                            config_.shortest_hold, config_.longest_hold);
   if (round.has_diverged) return done(fail(diverged, "the cluster's history is not the archive's"));
-  if (!round.has_expired) return done(if_complete(round.confirmed));
-  done(fail(too_slow, fmt::format("the nodes do not answer within {} ms, so no moment can be "
-                                  "archived. Check their load and the network",
-                                  hold_limit_.count())));
+  if (round.has_expired)
+    return done(fail(too_slow, fmt::format("the nodes do not answer within {} ms, so no moment can "
+                                           "be archived. Check their load and the network",
+                                           hold_limit_.count())));
+  const Result<Leaders> leaders = if_complete(round.confirmed);
+  if (leaders)
+    std::erase_if(heard_, [&](const auto& one) { return one.second.survey < round.survey; });
+  done(leaders);
+}
+
+Witnesses CutTaker::witnesses() const {
+  Witnesses all;
+  for (const auto& [node, heard] : heard_)
+    *all.Add() = heard.witness;
+  return all;
 }
 
 }  // namespace warren::archive

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <vector>
 
 #include "broker/archive/config.h"
@@ -39,15 +40,24 @@ class CutTaker {
   // Returns the same groups at an instant after this call.
   void cut(const proto::ReleaseCommitsRequest& request, const Leaders& surveyed,
            const Done<Leaders>& done);
+  // Those that have answered the survey before the newest cut, or a later one.
+  Witnesses witnesses() const;
 
  private:
   struct Round;
+  struct Heard {
+    Number survey = 0;
+    proto::ArchiveWitness witness;
+  };
+
   void on_released(const Round& round, const Done<Leaders>& done);
 
   const Config& config_;
   peers::Wire& wire_;
   Milliseconds hold_limit_;
   BootTime next_cut_at_{};
+  Number surveyed_ = 0;  // the newest survey that has asked for leaders
+  std::map<NodeId, Heard> heard_;
   Inbox inbox_;
 };
 

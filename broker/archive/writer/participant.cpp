@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/archive/writer/claims.h"
+#include "broker/archive/writer/witnesses.h"
 #include "broker/cluster/lane/gather.h"
 
 namespace warren::archive {
@@ -58,6 +59,9 @@ void Participant::start() {
     if (!is_running_) return respond(failed_upload("the node is stopping"));
     (request.kind() == proto::UploadRequest::LOG ? log_ : copies_).on_request(request, respond);
   }));
+  answers.on<CheckHistoryQuery>(inbox_.to([this](const auto& request, const auto& respond) {
+    respond(check_own_history(around_, request.witnesses()));
+  }));
   answers.on<CheckBucketQuery>(inbox_.to(std::bind_front(&Participant::on_check, this)));
 }
 
@@ -97,11 +101,12 @@ void Participant::on_survey(const proto::ArchiveSurveyRequest& request,
         if (recorded) keep_log(lane, recorded.get());
         return led_positions(lane);
       },
-      [respond](const auto& led) {
+      inbox_.to([this, respond](const std::vector<proto::GroupPosition>& led) {
         proto::ArchiveSurveyReply reply;
         reply.mutable_led()->Add(led.begin(), led.end());
+        *reply.mutable_witness() = own_witness(around_);
         respond(reply);
-      });
+      }));
 }
 
 void Participant::on_release(const proto::ReleaseCommitsRequest& request,

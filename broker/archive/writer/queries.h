@@ -23,11 +23,15 @@ struct UploadQuery : peers::Query<proto::UploadRequest, proto::UploadReply> {
 struct HurryQuery : peers::Query<proto::HurryRequest, proto::HurryReply> {
   static constexpr std::string_view method = "/warren.proto.Archiving/Hurry";
 };
+struct CheckHistoryQuery : peers::Query<proto::CheckHistoryRequest, proto::CheckHistoryReply> {
+  static constexpr std::string_view method = "/warren.proto.Archiving/CheckHistory";
+};
 struct CheckBucketQuery : peers::Query<proto::CheckBucketRequest, proto::CheckBucketReply> {
   static constexpr std::string_view method = "/warren.proto.Archiving/CheckBucket";
 };
 
 using Positions = google::protobuf::RepeatedPtrField<proto::GroupPosition>;
+using Witnesses = google::protobuf::RepeatedPtrField<proto::ArchiveWitness>;
 
 inline proto::GroupPosition group_position(std::uint32_t group, std::uint64_t index,
                                            std::uint64_t term) {

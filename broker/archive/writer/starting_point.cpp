@@ -36,8 +36,17 @@ void load_newest(BucketClient& bucket, const std::string& timeline, std::string 
 
 }  // namespace
 
-void load_start(BucketClient& bucket, const Timeline& timeline, const Timelines& earlier,
+void load_start(BucketClient& bucket, const Timeline& timeline, const Timelines& others,
                 const Done<StartingPoint>& done) {
+  const Timelines rest(others.begin(), others.end() - (others.empty() ? 0 : 1));
+  // A start that has failed may have left a claim without records.
+  if (!others.empty() && others.back().name() > timeline.name())
+    return load_newest(bucket, others.back().name(), "",
+                       [=, &bucket](const Result<StartingPoint>& later) {
+                         if (!later) return done(later);
+                         if (later->number != 0) return done(StartingPoint{.number = UINT64_MAX});
+                         load_start(bucket, timeline, rest, done);
+                       });
   const auto inherit = [done](const Result<StartingPoint>& before) {
     if (!before) return done(before);
     StartingPoint start;
@@ -48,8 +57,8 @@ void load_start(BucketClient& bucket, const Timeline& timeline, const Timelines&
     done(std::move(start));
   };
   load_newest(bucket, timeline.name(), "", [=, &bucket](const Result<StartingPoint>& own) {
-    if (!own || own->number != 0 || earlier.empty()) return done(own);
-    load_start(bucket, earlier.back(), {earlier.begin(), earlier.end() - 1}, inherit);
+    if (!own || own->number != 0 || others.empty()) return done(own);
+    load_start(bucket, others.back(), rest, inherit);
   });
 }
 

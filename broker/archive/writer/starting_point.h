@@ -7,13 +7,13 @@
 namespace warren::archive {
 
 struct StartingPoint {
-  Number number = 0;  // 0: the timeline has no record
+  Number number = 0;  // 0: the timeline has no record; the maximum: a later timeline has one
   proto::ArchiveRecord record;
 };
 
-// A timeline without records inherits the summary of the `earlier` ones, so that the time between
-// them is reported as a gap.
-void load_start(BucketClient& bucket, const Timeline& timeline, const Timelines& earlier,
+// A timeline without records inherits the summary of the earlier ones, so that the time between
+// them is reported as a gap. `others` are in order.
+void load_start(BucketClient& bucket, const Timeline& timeline, const Timelines& others,
                 const Done<StartingPoint>& done);
 
 }  // namespace warren::archive

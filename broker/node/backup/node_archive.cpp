@@ -23,14 +23,15 @@ std::unexpected<Error> archiver_is_absent() {
 NodeArchive::NodeArchive(bucket::OpenBucket open_bucket, cluster::NodeStatus& node_status)
     : open_bucket_(std::move(open_bucket)), node_status_(node_status) {}
 
-void NodeArchive::start(service::Backend& backend, peers::Wire& wire) {
+void NodeArchive::start(service::Backend& backend, peers::Wire& wire, DiskId disk,
+                        storage::StoreHistory& history) {
   archive::Config config;
   config.on_pause = std::bind_front(&metrics::PauseMeter::on_pause, &pauses_);
   service::Definitions& definitions =
       backend.definitions(backend.lanes().index_of(catalog_group_id));
   archiver_ = std::make_unique<archive::Archiver>(
       std::move(config),
-      archive::Surroundings{backend.lanes(), wire, node_status_, open_bucket_,
+      archive::Surroundings{backend.lanes(), wire, node_status_, disk, history, open_bucket_,
                             std::bind_front(&service::Definitions::define, &definitions)});
   archiver_->start();
   is_running_ = true;

@@ -22,7 +22,8 @@ class NodeArchive final : public http::ArchiveControl {
   NodeArchive(bucket::OpenBucket open_bucket, cluster::NodeStatus& node_status);
 
   // Call it once the lanes are loaded. The arguments outlive this.
-  void start(service::Backend& backend, peers::Wire& wire);
+  void start(service::Backend& backend, peers::Wire& wire, DiskId disk,
+             storage::StoreHistory& history);
   void stop();  // before the lanes stop
   metrics::Pauses pauses() const { return pauses_.pauses(); }
 

@@ -1,6 +1,7 @@
 """The advice of the archive's findings ends them. writing_test.py covers an outage."""
 
 import pathlib
+import shutil
 
 import archiving
 import pytest
@@ -13,7 +14,8 @@ from archiving import (
     status,
     time_text,
 )
-from fleet import Fleet
+from catching_up import groups
+from fleet import Fleet, Node
 from injected_bug import publish
 from remedies import following
 
@@ -55,6 +57,86 @@ def test_a_disk_from_the_past_halts_the_archive_until_it_is_started_again(
     for moment_ms, bodies in (shared_ms, "012"), (lost_ms, "012lost"), (new_ms, "012new"):
         assert restore(spare, url, moment_ms) == moment_ms and spare.bodies("q1") == bodies
         spare.wipe()
+
+
+@pytest.mark.parametrize(("count", "is_file_copy"), [
+    (1, False), (1, True), pytest.param(3, False, marks=pytest.mark.slow)])
+def test_disks_from_the_past_halt_it_even_if_their_new_logs_look_like_its_continuation(
+        fleet: Fleet, folder: pathlib.Path, count: int, is_file_copy: bool) -> None:
+    """On a single node, both histories have the same terms at the archived positions."""
+    def restart() -> None:
+        for node in nodes:
+            node.kill()
+        for node in nodes:
+            node.start()
+        for node in nodes:
+            node.ready()
+
+    def write(body: str, rounds: int) -> None:
+        for _ in range(rounds):
+            one.fill()
+        publish(one, "q1", body)
+
+    mount = folder.with_name("mount")
+    mount.symlink_to(folder)
+    nodes = fleet.start(count, founders=count)
+    one = nodes[0]
+    one.fill()
+    archiving.start(one, f"file:{mount}/orders")
+    for node in nodes:
+        node.kill()
+    for node in nodes:
+        traces = [] if is_file_copy else ["warren-synced"]
+        shutil.copytree(node.data, node.data.with_suffix(".copy"),
+                        ignore=shutil.ignore_patterns("*.socket", "warren-reserve", *traces))
+    restart()
+    write("lost", 1)
+    await_moment(one)
+    archived = catalog_index(one)
+    for node in nodes:
+        node.kill()
+    for node in nodes:
+        node.restore()
+    mount.unlink()
+    before = files_in(folder)
+
+    restart()
+    write("new", 3)
+    await_status(one, lambda _: catalog_index(one) > archived + 10, changing=True)
+    restart()
+    mount.symlink_to(folder)
+    found = await_status(one, lambda found: found["state"] == "halted"
+                         or files_in(folder).keys() - before.keys(), changing=True)
+    assert found["state"] == "halted" and files_in(folder) == before
+
+
+def catalog_index(node: Node) -> int:
+    return int(groups(node)[0]["applied"])
+
+
+def test_a_copy_of_the_stopped_node_continues_the_archive(fleet: Fleet, url: str) -> None:
+    node = fleet.nodes[0].start().ready()
+    archiving.start(node, url)
+    shutil.copytree(node.kill().data, node.data.with_suffix(".copy"),
+                    ignore=shutil.ignore_patterns("*.socket", "warren-reserve"))
+    await_moment(node.restore().start().ready())
+
+
+def test_a_disk_from_before_a_new_start_of_the_archive_halts_it(fleet: Fleet, url: str) -> None:
+    """A restore would choose the later timeline, whatever this node adds to its own."""
+    node = fleet.nodes[0].start().ready()
+    archiving.start(node, url)
+    shutil.copytree(node.kill().data, node.data.with_suffix(".copy"),
+                    ignore=shutil.ignore_patterns("*.socket", "warren-reserve"))
+    folder = pathlib.Path(url.removeprefix("file:"))
+    earlier = set(folder.glob("*/records/*/*"))
+    [timeline] = {path.parents[2] for path in earlier}
+    node.start().ready().ctl("stop_archive")
+    archiving.start(node, url)
+    node.restore()
+    for path in set(timeline.glob("records/*/*")) - earlier:  # as if the folder had been away
+        path.unlink()
+    await_status(node.start().ready(), lambda found: found["state"] == "halted")
 
 
 @pytest.mark.slow
