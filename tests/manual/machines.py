@@ -17,6 +17,8 @@ import weakref
 
 import pika
 import released
+import timing
+from management import NO_QUORUM
 from port_blocks import release_ports, reserve_ports
 from warren_cluster import BUILD, CTL, SANITIZED, wait_until
 
@@ -24,6 +26,11 @@ TESTS = pathlib.Path(__file__).resolve().parents[1]
 SERVER = BUILD / "broker" / "warren-server"
 LIMIT_S = 90
 SECRET = "cluster.secret = what all these nodes share"
+
+
+def despite_stalls(run, code=0):
+    """`run` returns an exit code and the output, and `code` is the expected one."""
+    return timing.repeat_after_stall(run, lambda done: done[0] != code and NO_QUORUM in done[1])
 
 
 class Machine:
@@ -88,7 +95,7 @@ class Machine:
         return self
 
     def ctl(self, *arguments):
-        code, output = self.shell(" ".join(["warrenctl", *arguments]))
+        code, output = despite_stalls(lambda: self.shell(" ".join(["warrenctl", *arguments])))
         assert code == 0, f"{arguments}: {code}: {output}"
         return output
 

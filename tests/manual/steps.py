@@ -12,7 +12,7 @@ import time
 from collections.abc import Callable
 
 from console_blocks import commands_of, matches
-from machines import LIMIT_S, TESTS
+from machines import LIMIT_S, TESTS, despite_stalls
 
 DOCS = TESTS.parent / "docs"
 NODE = r"warren@host\d"
@@ -45,7 +45,8 @@ def on(number, *commands):
     """Commands that a page asks for in words, such as "repeat this on the other machines"."""
     def run(hosts):
         for command in commands:
-            code, output = hosts[number].run(hosts.to_local(command))
+            code, output = despite_stalls(
+                functools.partial(hosts[number].run, hosts.to_local(command)))
             assert code == 0, f"{command}: {output}"
     return run
 
@@ -76,7 +77,9 @@ def check(hosts, step, command, page):
     deadline = time.monotonic() + (LIMIT_S if step.eventually else 0)
     watch = step.watch and functools.partial(step.watch, hosts)
     while True:
-        code, output = hosts[step.host].run(hosts.to_local(command.text), step.typed, watch)
+        code, output = despite_stalls(
+            lambda: hosts[step.host].run(hosts.to_local(command.text), step.typed, watch),
+            step.code)
         output, shown = hosts.to_manual(output), "\n".join(command.output)
         as_shown = (re.search(step.shows, output) and re.search(step.shows, shown) if step.shows
                     else matches(command.output, output, step.varies, step.progress))

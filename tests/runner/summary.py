@@ -8,7 +8,7 @@ passed even if it skipped all its cases, so skips are read from each test's outp
 A skip means that a prerequisite is missing, unless its reason begins with "not applicable". If the
 variable CI is set, a missing prerequisite is a failure.
 
-A check that timing.may_have_passed has excused is listed and counted, but fails no run.
+A check that support/timing.py has excused is listed and counted, but fails no run.
 
 The failed cases come last, one on each line, because CI may keep only the end of a log.
 """

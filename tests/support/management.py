@@ -8,8 +8,11 @@ import urllib.request
 from typing import Any
 
 import api_contract
+import timing
 
 JSON = {"Content-Type": "application/json"}
+# A node also says this if it, or the others, have stalled for longer than its routing lease.
+NO_QUORUM = "nothing was changed, because this node cannot reach a quorum"
 
 
 def authorization(login: str = "guest:guest") -> dict[str, str]:
@@ -59,7 +62,9 @@ class Management:
                            for one in reply.headers.get_all("Warren-Warning", [])])
 
     def do(self, method: str, path: str, body: object = None) -> Any:
-        answer = self.ask(method, path, body)
+        answer = timing.repeat_after_stall(
+            lambda: self.ask(method, path, body),
+            lambda answer: answer.status == 503 and NO_QUORUM in str(answer.body))
         assert answer.status < 300, f"{method} {path}: {answer}"
         return answer.body
 

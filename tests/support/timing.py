@@ -38,6 +38,10 @@ def deadline(limit_s: float) -> float:
     return limit_s if limits_apply() else limit_s + HANG_S
 
 
+def note_excuse() -> None:
+    excused.append(os.environ.get("PYTEST_CURRENT_TEST", "").rpartition(" ")[0])
+
+
 def may_have_passed(seconds: float, since: float) -> bool:
     """Excuses a test that looked too late for a state that lasts only so long, such as a message
     before its TTL ends. `since` is a time.monotonic() from before the state began. Such a
@@ -45,8 +49,22 @@ def may_have_passed(seconds: float, since: float) -> bool:
     after the check has failed, because the run's summary counts each excuse."""
     if ENABLED or time.monotonic() - since < seconds:
         return False
-    excused.append(os.environ.get("PYTEST_CURRENT_TEST", "").rpartition(" ")[0])
+    note_excuse()
     return True
+
+
+def repeat_after_stall[T](attempt: Callable[[], T], is_spoilt: Callable[[T], object]) -> T:
+    """Repeats an attempt whose result a stalled process may have spoilt. A fault spoils every
+    attempt, so the caller must check the last result, which this returns. A timed run repeats
+    nothing."""
+    result = attempt()
+    if ENABLED or not is_spoilt(result):
+        return result
+    note_excuse()
+    end = time.monotonic() + HANG_S
+    while is_spoilt(result := attempt()) and time.monotonic() < end:
+        time.sleep(0.1)
+    return result
 
 
 def await_quick_run(action: Callable[[], object], limit_s: float, what: str) -> None:

@@ -26,6 +26,20 @@ def test_a_limit_fails_in_a_case_without_the_marker(monkeypatch, enabled):
             limit()
 
 
+@pytest.mark.parametrize("enabled", [False, True])
+def test_only_a_spoilt_attempt_is_repeated_and_not_for_ever(monkeypatch, enabled):
+    def is_odd(number):
+        return number % 2
+
+    monkeypatch.setattr(timing, "ENABLED", enabled)
+    monkeypatch.setattr(timing, "excused", [])
+    assert timing.repeat_after_stall(iter([2]).__next__, is_odd) == 2 and not timing.excused
+    assert timing.repeat_after_stall(iter([1, 3, 4]).__next__, is_odd) == (1 if enabled else 4)
+    assert len(timing.excused) == (0 if enabled else 1)
+    monkeypatch.setattr(timing, "HANG_S", 0.05)
+    assert timing.repeat_after_stall(lambda: 1, is_odd) == 1
+
+
 def test_an_action_that_is_always_slow_fails(monkeypatch):
     timing.await_quick_run(lambda: None, 1, "nothing")
     monkeypatch.setattr(timing, "HANG_S", 0.05)

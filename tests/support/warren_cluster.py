@@ -16,7 +16,7 @@ import weakref
 import pika
 import timing
 import tls_switch
-from management import request_json
+from management import NO_QUORUM, request_json
 from port_blocks import release_ports, reserve_ports
 from process import Process
 
@@ -208,7 +208,9 @@ class Cluster:
 
     def ctl(self, node, *arguments, check=True):
         command = [str(CTL), "--node", self.http_address(node), *arguments]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=60)
+        done = timing.repeat_after_stall(
+            lambda: subprocess.run(command, capture_output=True, text=True, timeout=60),
+            lambda done: check and done.returncode != 0 and NO_QUORUM in done.stderr)
         if check and done.returncode != 0:
             raise AssertionError(f"{' '.join(command)}\n{done.stdout}{done.stderr}")
         return done.stdout

@@ -8,7 +8,9 @@ import subprocess
 import weakref
 
 import pika
+import timing
 import tls_switch
+from management import NO_QUORUM
 from port_blocks import release_ports, reserve_ports
 from warren_cluster import BUILD, CTL, REACTORS, SANITIZED, wait_until
 
@@ -90,9 +92,11 @@ class Node:
         wait_until(lambda: words in self.log(), what=f"{self.name} to say '{words}'")
 
     def ctl(self, *arguments, code=0, typed="", limit=90):
-        done = subprocess.run([CTL, "--node", f"{self.host}:{self.port + 10000}",
-                               *map(str, arguments)], input=typed, text=True, timeout=limit,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        command = [CTL, "--node", f"{self.host}:{self.port + 10000}", *map(str, arguments)]
+        done = timing.repeat_after_stall(
+            lambda: subprocess.run(command, input=typed, text=True, timeout=limit,
+                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT),
+            lambda done: done.returncode != code and NO_QUORUM in done.stdout)
         assert done.returncode == code, f"{arguments}: {done.returncode}: {done.stdout}"
         return done.stdout
 
