@@ -49,6 +49,9 @@ def test_a_lost_quorum_doubles_no_message(places):
     with Cluster(settings=["publish.timeout_ms=1000"]) as cluster:
         new = Place(cluster.port(1), cluster.port(1) + HTTP_OFFSET, old.vhost).make()
         fill(new, "q", 0)
+        # With this limit, the move lasts longer than any delay of the freeze.
+        limit = f"vhost-limits/{new.vhost}/max-publish-rate"
+        new.api.do("PUT", limit, {"value": 20})
         others = [cluster.node(number)["pid"] for number in (2, 3)]
         with new.channel() as channel, Mover(old, new, "--no-wait", "--window", "5") as mover:
             wait_until(lambda: channel.queue_declare("q", passive=True).method.message_count,
@@ -60,6 +63,8 @@ def test_a_lost_quorum_doubles_no_message(places):
             finally:
                 cluster.unhang(2)
                 cluster.unhang(3)
+            cluster.ctl(1, "await_startup")
+            new.api.do("DELETE", limit)
             mover.succeeds()
         assert new.count("q") == 1500
         assert sorted(int(one.body) for one in new.read("q", b"1499")) == list(range(1500))
