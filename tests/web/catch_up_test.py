@@ -39,6 +39,26 @@ def third(cluster):
     return next(row for row in members(cluster) if row["name"] == cluster.node(3)["name"])
 
 
+def await_estimate(read):
+    """Returns the remaining bytes. There is no estimate while a leader answers late, and the first
+    ones may include a burst. At the default rate, the whole copy takes less than five seconds."""
+    def remaining_bytes():
+        count, seconds = read()
+        return (seconds or 0) > 15 and count
+
+    return wait_until(remaining_bytes, what="an estimate of more than 15 s")
+
+
+def listed_estimate(cluster):
+    row = third(cluster)
+    return row["remaining_bytes"], row["remaining_seconds"]
+
+
+def scraped_estimate(cluster):
+    page = scrape(cluster.port(3) + METRICS_OFFSET)
+    return [page.sum(f"warren_catch_up_remaining_{unit}") for unit in ("bytes", "seconds")]
+
+
 def await_rate(cluster, rate):
     wait_until(lambda: cluster.ctl(1, "-s", "list_members", "catch_up_rate").split()
                == [str(rate)] * 3, what=f"all nodes to have the rate {rate}")
@@ -71,22 +91,20 @@ def test_the_remaining_bytes_and_time_are_shown_and_follow_the_rate(browser, clu
     try:
         with Ui(browser, cluster.http_address(1)) as ui, ThreadPoolExecutor() as background:
             ui.sign_in().open("/cluster")
+            # Without an active client, the rate does not apply.
+            wait_until(lambda: any(one["consumers"] for one in cluster.queues(1).values()),
+                       what="the client")
             ready = background.submit(cluster.resume, 3)
-            wait_until(lambda: third(cluster)["remaining_seconds"], what="an estimate")
-            first = third(cluster)
-            # At the default rate, the whole copy would take less than five seconds.
-            assert BACKLOG * 0.7 < first["remaining_bytes"] < BACKLOG * 1.1
-            assert first["remaining_seconds"] > 15
-            row = ui.row(first["name"], "Nodes")
+            assert BACKLOG * 0.7 < await_estimate(lambda: listed_estimate(cluster)) < BACKLOG * 1.1
+            row = ui.row(cluster.node(3)["name"], "Nodes")
             expect(row).to_contain_text(re.compile(r"MiB to copy, about \d+ (s|min)"))
-            page = scrape(cluster.port(3) + METRICS_OFFSET)
-            assert page.sum("warren_catch_up_remaining_bytes") > BACKLOG / 2
-            assert page.sum("warren_catch_up_remaining_seconds") > 15
             wait_until(lambda: re.search(r"about \d+ MiB and \d+ s remain", cluster.log(3)))
+            remaining = await_estimate(lambda: scraped_estimate(cluster))
+            assert remaining > BACKLOG / 2
 
             cluster.ctl(1, "set_catch_up_rate", "200MiB")
-            wait_until(lambda: all(one["remaining_bytes"] == 0 for one in members(cluster)), 40,
-                       what="the copy to end sooner than at the former rate")
+            wait_until(lambda: all(one["remaining_bytes"] == 0 for one in members(cluster)),
+                       0.7 * remaining / MIB, what="the copy to end sooner than at the former rate")
             ready.result()
             expect(row).not_to_contain_text("to copy")
             assert client.poll() is None

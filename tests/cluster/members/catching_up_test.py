@@ -84,9 +84,10 @@ def test_a_transfer_resumes_after_a_kill_of_the_receiver_and_of_the_sender(backl
     backlog.add(80)
     stored = sum(backlog.counts.values()) * SIZE
     declare(one, "busy", "stream", 1)
+    # Beside a client, the transfer has this rate. Each kill may then be 5 s late.
+    one.ctl("set_catch_up_rate", "10MiB")
     traffic = Traffic(three.wipe())
 
-    # A client keeps the transfer slow enough to be interrupted.
     with Writer(one, "busy", "stream", rate=300, window_s=1, expects_faults=True) as writer:
         writer.await_windows(1)
         three.start()
@@ -96,7 +97,7 @@ def test_a_transfer_resumes_after_a_kill_of_the_receiver_and_of_the_sender(backl
         traffic.await_bytes(2 * stored // 3)
         sender = one if groups(one)[1]["leader"] == one.name else two
         assert traffic.kill(sender) < stored
-        sender.start().ready()
+        sender.start().ready().ctl("set_catch_up_rate", "default")
     await_sync(three, one)
 
     print(f"received {traffic.bytes() / MIB:.1f} MiB for {stored / MIB:.0f} MiB")

@@ -16,6 +16,6 @@ def test_new_nodes_receive_replicas_together(fleet: Fleet) -> None:
         return [row for row in api.get("warren/copies")
                 if 1 <= row["group"] <= 8 and not row["settled"]]
 
-    wait_until(lambda: len(moving()) >= 2, 30, 0.02, "two moves at once")
+    wait_until(lambda: len(moving()) >= 2, interval=0.02, what="two moves at once")
     first.at_rest(6)
     assert new[0].ready().has_all()
