@@ -15,6 +15,7 @@ from warren_cluster import wait_until
 URL = "s3://backups/orders"
 TIME = r"\d{4}-\d\d-\d\dT[\d:.]+Z"
 VARYING = rf"(?:s3|file):\S+|{TIME}|[\d.]+ MiB in \d+ objects|(?<=Lag: )[\d.]+"
+GAP = "Gap: .*"  # a stall of 5 s leaves one, which is listed from then on
 
 
 def use_a_folder(hosts: Any) -> None:
@@ -58,8 +59,8 @@ PAGES = {
         three_nodes,
         use_a_folder,
         Run(1, "start_archive", varies=VARYING),
-        Run(2, "archive_status", varies=VARYING, eventually=True),
-        Run(3, "verify_archive", varies=VARYING, progress=PROGRESS),
+        Run(2, "archive_status", varies=VARYING, eventually=True, progress=GAP),
+        Run(3, "verify_archive", varies=VARYING, progress=f"{PROGRESS}|{GAP}"),
         Run(1, "stop_archive", varies=VARYING),
     ],
     "operate/undo-purge.md": [
@@ -81,6 +82,7 @@ PAGES = {
         Run(1, "list_queues", eventually=True),
         lambda hosts: [hosts[number].start() for number in (2, 3)],
         Run(1, "list_members", eventually=True),
+        lambda hosts: [hosts[number].ready() for number in (2, 3)],
         Run(1, "start_archive"),
         Run(1, "resume_links"),
         has_orders(3),
