@@ -161,10 +161,16 @@ def test_records_stay_in_the_zone_and_consumers_outlive_its_node(partition, stac
     def await_both_in_zone():
         wait_until(lambda: partition.traffic(deliver, 1)[0] >= 2, what="both consumers")
 
-    await_both_in_zone()
-    to_consumers, between_nodes = partition.traffic(deliver, 50)
-    assert to_consumers >= 2
-    assert 1.9 < between_nodes < 2.3, "only replication may send the records"
+    def stays_in_zone(to_consumers, between_nodes):
+        return to_consumers >= 2 and 1.9 < between_nodes < 2.3
+
+    def measure():
+        await_both_in_zone()
+        return partition.traffic(deliver, 50)
+
+    # A follower that has stalled for 800 ms is not current, so its consumers read from the leader.
+    traffic = timing.repeat_after_stall(measure, lambda traffic: not stays_in_zone(*traffic))
+    assert stays_in_zone(*traffic), f"only replication may send the records: {traffic}"
     cluster.kill(partition.follower)
     deliver(partition.produce())
     assert partition.fetch(partition.connect()).replica == -1
