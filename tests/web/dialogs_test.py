@@ -56,7 +56,8 @@ def test_a_dialog_is_readable_while_its_action_runs(visitor, channel, action):
         ui.use_theme(theme)
         ui.check_accessibility("dialog")
     expect(ui.dialog.locator("form")).to_have_attribute("aria-busy", "true")
-    held.pop().abort()
+    # Playwright calls a route's handler only during one of its own calls.
+    wait_until(lambda: ui.page.wait_for_timeout(1) or held, what="the request").pop().abort()
     channel.queue_delete("busy")
 
 
