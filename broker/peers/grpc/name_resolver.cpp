@@ -200,13 +200,13 @@ void NameResolver::start_lookup(const std::string& host) {
   const auto now = Clock::now();
   if (name.running > 0 && now - name.started < lookup_interval) return;
   if (name.running >= max_lookups_per_name || state_->running >= max_lookups) return;
-  const bool started = thread_ && storage::Thread::start_detached([state = state_, host, now] {
-                         pthread_setname_np(pthread_self(), "name lookup");
-                         LookupResult result = state->lookup(host);
-                         const std::lock_guard lock(state->mutex);
-                         state->on_result(host, now, std::move(result));
-                       });
-  if (!started) {
+  const auto look_up = [state = state_, host, now] {
+    pthread_setname_np(pthread_self(), "name lookup");
+    LookupResult result = state->lookup(host);
+    const std::lock_guard lock(state->mutex);
+    state->on_result(host, now, std::move(result));
+  };
+  if (!thread_ || !storage::Thread::start_detached(look_up)) {
     if (!std::exchange(name.warned, true))
       runtime::log_warning("cannot start a thread to look up host {}: raise the limit of processes",
                            host);
