@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -42,6 +43,8 @@ constexpr std::size_t costly_sample_bytes = 32u << 10;
 constexpr std::uint64_t quiet_writes = 500;
 constexpr std::uint64_t quiet_bytes = 128u << 10;  // the acks of some ten thousand messages
 constexpr seconds quiet_time{8};
+// Level 0 is compacted at 4 tables, and slows writes down at 60.
+constexpr std::size_t crowded_tables = 20, merged_tables = 10;
 
 std::uint64_t property(const Database& database, rocksdb::ColumnFamilyHandle* family,
                        const std::string& name) {
@@ -212,6 +215,7 @@ void SpaceReclaimer::run() {
 }
 
 void SpaceReclaimer::look() {
+  if (!merge_past_damage()) return;  // a sweep would add another table
   const bool quiet = is_quiet();
   listing_.renew_if_outdated();
   sweep_if_due(quiet);
@@ -249,6 +253,27 @@ bool SpaceReclaimer::is_quiet() {
       now.memtable_bytes > last.memtable_bytes + quiet_bytes || now.deleted != last.deleted)
     busy_at_ = Clock::now();
   return Clock::now() - busy_at_ >= quiet_time;
+}
+
+// A damaged table can be neither compacted nor dropped, which would bring back what it deletes.
+// Tables then collect in level 0 until RocksDB stops all writes. Merging the newest ones within
+// that level reads no older table. Returns false if level 0 is still crowded.
+bool SpaceReclaimer::merge_past_damage() {
+  if (damage_counts(database_).damaged_files == 0) return true;
+  while (!stop_) {
+    rocksdb::ColumnFamilyMetaData log;
+    database_.db().GetColumnFamilyMetaData(database_.log(), &log);
+    const auto& newest_first = log.levels.front().files;
+    if (newest_first.size() < crowded_tables) return true;
+    std::vector<std::string> names;
+    for (const rocksdb::SstFileMetaData& table : std::span(newest_first).first(merged_tables))
+      names.push_back(table.name);
+    rocksdb::CompactionOptions options;
+    options.compression = rocksdb::kNoCompression;
+    // It fails while RocksDB retries its own compaction, which pauses for a second each time.
+    if (!database_.db().CompactFiles(options, database_.log(), names, 0).ok()) break;
+  }
+  return false;
 }
 
 void SpaceReclaimer::sweep_if_due(bool quiet) {

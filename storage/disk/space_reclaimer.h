@@ -66,6 +66,7 @@ class SpaceReclaimer {
   void run();
   SpaceUse use() const;
   bool is_quiet();
+  bool merge_past_damage();
   void sweep_if_due(bool quiet);
   void sweep();
   void sweep_released();

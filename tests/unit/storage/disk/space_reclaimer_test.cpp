@@ -4,6 +4,7 @@
 #include <rocksdb/db.h>
 
 #include <atomic>
+#include <fstream>
 #include <functional>
 #include <map>
 #include <random>
@@ -485,6 +486,39 @@ TEST_F(SpaceReclaimerTest, TrimsNothingOfARecreatedGroup) {
       store.database->db().CompactRange(options, store.database->log(), nullptr, nullptr).ok());
   filter.stop();
   EXPECT_EQ(stored(20), body(20));
+}
+
+TEST_F(SpaceReclaimerTest, ADamagedTableLetsNoTablesCollectUntilWritesStop) {
+  rocksdb::DB& db = store.database->db();
+  rocksdb::ColumnFamilyHandle* const log = store.database->log();
+  const auto tables = [&] {
+    std::string count;
+    EXPECT_TRUE(db.GetProperty(log, "rocksdb.num-files-at-level0", &count));
+    return std::stoi(count);
+  };
+  append(1, 10);
+  rocksdb::ColumnFamilyMetaData files;
+  db.GetColumnFamilyMetaData(log, &files);
+  std::fstream(dir.path() + files.levels.at(0).files.at(0).name, std::ios::in | std::ios::out)
+      << "damage";
+  const auto reclaimer = keeper();
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(120);
+  for (std::uint64_t index = 11; index <= 50; ++index) {
+    // As after a repair. It also makes all tables overlap, as those of several groups do.
+    store.log->rewrite_entry(group_one, make_entry(1, 1, "repaired"), [] {});
+    if (index == 35) {
+      ASSERT_TRUE(db.Delete({}, log, log_key(group_one, Index(12), 0)).ok());
+    }
+    append(index, index);
+    while (tables() >= 20) {
+      ASSERT_LT(std::chrono::steady_clock::now(), deadline);
+      reclaimer->look();
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    }
+  }
+  EXPECT_EQ(stored(1), "repaired");
+  for (std::uint64_t index = 11; index <= 50; ++index)
+    EXPECT_EQ(stored(index), index == 12 ? "none" : body(index)) << index;
 }
 
 TEST_F(SpaceReclaimerTest, CopiesLaterIfNoThreadCanBeStarted) {
