@@ -17,6 +17,9 @@ std::string lacks(const inspect::Group& group, NodeId self, bool is_to_vote, std
   const auto member = std::ranges::find(group.members, self, &inspect::GroupMember::node);
   if (member == group.members.end())
     return fmt::format("group {} has not added this node yet", group.id.value);
+  // Raft counts no entry of a snapshot until the whole of it is installed.
+  if (member->match == 0 && group.commit > next_round)
+    return fmt::format("group {} has not finished copying its data to this node", group.id.value);
   if (member->match < missed || !is_in_sync(*member, group))
     return fmt::format("group {} has replicated {} of {} entries", group.id.value, member->match,
                        group.commit);

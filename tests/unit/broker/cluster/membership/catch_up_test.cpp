@@ -59,6 +59,11 @@ TEST(CatchUp, SaysHowFarAReplicaIs) {
             "0 of 1 replicas are in sync: group 1 has replicated 4000 of 10000 entries");
 }
 
+TEST(CatchUp, CountsNoEntriesDuringTheFirstCopy) {
+  EXPECT_EQ(text_of(wanted(1), led(1, {self, "c@h", false, true, 0})),
+            "0 of 1 replicas are in sync: group 1 has not finished copying its data to this node");
+}
+
 TEST(CatchUp, WaitsForTheRoleThatTheCatalogWants) {
   EXPECT_EQ(text_of(wanted(1), led(1, {self, "c@h", false, true, 10000})),
             "0 of 1 replicas are in sync: group 1 has not made this node a voter yet");
