@@ -122,13 +122,12 @@ class DeliverySink {
   virtual void on_timed_out(std::span<const DeliveryTag> /*tags*/) {}
 
   // For a protocol that binds its consumers' queues without Topology. The read permissions for
-  // these are checked together with those of the consumers, and it gets each result.
+  // these are checked together with those of the consumers.
   struct BindingSource {
     std::string exchange, routing_key;
   };
   virtual std::vector<BindingSource> sources() const { return {}; }
-  virtual void on_source_checked(const BindingSource& /*source*/, const Result<void>& /*allowed*/) {
-  }
+  virtual void on_source_revoked(const Error& /*why*/) {}
 };
 
 }  // namespace warren::service

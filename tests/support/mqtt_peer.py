@@ -236,9 +236,12 @@ class Peer:
         self.send(self.subscribe_packet(*filters, **options))
         return self.expect(SUBACK).reasons
 
-    def unsubscribe(self, *filters: str) -> list[int]:
+    def unsubscribe_packet(self, *filters: str) -> bytes:
         head = self.next_id().to_bytes(2, "big") + self.encode_properties({})
-        self.send(packet(UNSUBSCRIBE, head + b"".join(map(string, filters)), 2))
+        return packet(UNSUBSCRIBE, head + b"".join(map(string, filters)), 2)
+
+    def unsubscribe(self, *filters: str) -> list[int]:
+        self.send(self.unsubscribe_packet(*filters))
         return self.expect(UNSUBACK).reasons
 
     def receive(self) -> Packet:

@@ -480,7 +480,7 @@ void Subscriber::check_unchecked() {
     // Each further check could wait for the authorizer's timeout, and delay the client's calls.
     if (!*allowed && !is_revocation(*allowed)) break;
     if (numbers.empty()) {
-      sink_.on_source_checked(sources.back(), *allowed);
+      if (!*allowed) sink_.on_source_revoked(allowed->error());
       sources.pop_back();
     } else {
       if (!*allowed) revoke(numbers.back(), allowed->error());

@@ -49,6 +49,7 @@ class Scene:
     def __init__(self, node: Node, stack: contextlib.ExitStack) -> None:
         self.api, self.name, self.stack = Management(node.port + 1), uuid.uuid4().hex, stack
         self.user = self.name
+        self.properties = pika.BasicProperties()
         self.api.do("PUT", f"users/{self.name}",
                     {"password": "secret", "tags": "", "permissions": {"/": EVERYTHING}})
         self.owner = self.connect("guest", "guest").channel()
@@ -67,7 +68,7 @@ class Scene:
         return queue
 
     def publish(self, body: bytes) -> None:
-        self.owner.basic_publish("amq.topic", self.name, body)
+        self.owner.basic_publish("amq.topic", self.name, body, self.properties)
 
     def revoke(self, revocation: str) -> None:
         method, path, body = REVOCATIONS[revocation]
@@ -193,15 +194,30 @@ def test_an_mqtt_session_keeps_what_it_was_not_sent(scene: Scene) -> None:
     assert scene.mqtt(clean=False).receive().payload == b"secret"
 
 
-def test_an_mqtt_client_that_unsubscribes_in_time_stays(scene: Scene) -> None:
+@pytest.mark.parametrize("revocation", ["exchange", "topic"])
+def test_an_mqtt_client_cannot_reach_queued_messages_by_unsubscribing(scene: Scene,
+                                                                      revocation: str) -> None:
+    peer = scene.mqtt(clean=False, session_expiry=600, receive_maximum=1)
+    peer.subscribe(scene.name)
+    scene.properties.delivery_mode = 2  # for QoS 1
+    scene.publish(b"allowed")
+    assert peer.expect(mqtt_peer.PUBLISH).qos == 1  # it fills the window
+    scene.revoke(revocation)
+    with contextlib.suppress(ConnectionError):  # it may be disconnected already
+        peer.send(peer.unsubscribe_packet(scene.name))
+        assert peer.read().kind == mqtt_peer.DISCONNECT
+    peer.wait_closed()
+    with (again := mqtt_peer.Peer(MQTT)).socket:
+        connack = again.connect(scene.name, user=scene.user, password="secret", clean=False)
+    assert connack.reason == NOT_AUTHORIZED
+
+
+def test_an_mqtt_client_is_disconnected_before_any_message_is_due(scene: Scene) -> None:
     peer = scene.mqtt()
-    peer.subscribe("kept", scene.name)
+    peer.subscribe(scene.name)
     method, path, body = REVOCATIONS["topic"]
     scene.api.do(method, f"{path}/%2F/{scene.name}", body)
-    peer.unsubscribe("other")  # each change also checks the remaining subscriptions
-    assert peer.unsubscribe(scene.name) == [0]
-    scene.owner.basic_publish("amq.topic", "kept", b"allowed")
-    assert peer.receive().payload == b"allowed"
+    assert peer.wait_closed() == NOT_AUTHORIZED
 
 
 def test_a_shovel_stops_with_its_users_permission(scene: Scene) -> None:

@@ -124,15 +124,6 @@ def test_a_clean_start_drops_a_subscription_whose_permission_was_revoked(peer, a
     assert peer().publish(name) == 0x10
 
 
-def test_a_client_can_end_a_subscription_whose_permission_was_revoked(peer, api, name):
-    client = peer(name, **add_user(api, name), **PERSISTENT)
-    client.subscribe(name)
-    login = add_user(api, name, topics="public")
-    assert client.unsubscribe(name) == [0]
-    assert peer().publish(name) == 0x10
-    assert peer(name, **login, **PERSISTENT).connack.session_present
-
-
 @pytest.mark.parametrize(("client_id", "topic_filter", "reason"), [
     ("*", "+/x", 0x87), ("#", "#", 0x87), ("a.*.b", "a/+/b", 0x87), ("a*", "a*/x", 1)])
 def test_a_client_id_does_not_permit_wildcards(peer, api, name, client_id, topic_filter, reason):

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <algorithm>
-#include <set>
 #include <tuple>
 #include <utility>
 
@@ -38,11 +37,6 @@ void QueueReader::update_consumers() {
 
 void QueueReader::finish_update() {
   context_.client.login().permissions().recheck_since(update_version_);
-  if (!revoked_.empty()) {
-    std::set<std::string_view> keys;
-    table_.for_each([&keys](const Subscription& one) { keys.insert(one.binding_key); });
-    std::erase_if(revoked_, [&keys](const auto& one) { return !keys.contains(one.first); });
-  }
   channel_.subscriber().cancel_unreadable();
 }
 
@@ -52,20 +46,6 @@ std::vector<QueueReader::BindingSource> QueueReader::sources() const {
     all.push_back({context_.settings.exchange, one.binding_key});
   });
   return all;
-}
-
-void QueueReader::on_source_checked(const BindingSource& source, const Result<void>& allowed) {
-  if (allowed)
-    revoked_.erase(source.routing_key);
-  else
-    revoked_.insert_or_assign(source.routing_key, allowed.error());
-}
-
-bool QueueReader::may_send() {
-  if (revoked_.empty()) [[likely]]
-    return true;
-  fail(revoked_.begin()->second);
-  return false;
 }
 
 // Returns false if there is nothing to change. Each consumer's tag is the name of its queue.
@@ -128,7 +108,6 @@ void QueueReader::go_on() {
 }
 
 bool QueueReader::accepts(const queue::Delivery& delivery) {
-  if (!may_send()) return false;
   if (delivery.queue == own_queues_[0]) return true;
   const bool is_own = delivery.queue == own_queues_[1];
   const bool was_waiting = std::exchange(awaits_id_, is_own && !acquire_id(delivery));

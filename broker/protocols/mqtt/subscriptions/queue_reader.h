@@ -6,7 +6,6 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -42,9 +41,6 @@ class QueueReader final : public service::DeliverySink {
   void flush();
   // Disconnects the client with this error, unless a takeover has caused it.
   void fail(const Error& error);
-  // Call it before a message is sent. If a subscription has lost a permission, it disconnects the
-  // client and returns false. Until a message is due, the client can still unsubscribe.
-  bool may_send();
   // Returns false if the bytes must be written to the client.
   bool on_body(const Bytes& bytes, bool last);
   // Call it before the channel is closed.
@@ -60,7 +56,7 @@ class QueueReader final : public service::DeliverySink {
   bool supports_cancel_notify() const override { return false; }
   void on_cancelled(const std::string& queue) override;
   std::vector<BindingSource> sources() const override;
-  void on_source_checked(const BindingSource& source, const Result<void>& allowed) override;
+  void on_source_revoked(const Error& error) override { fail(error); }
 
   void finish_update();
   bool change_next_consumer();
@@ -84,9 +80,8 @@ class QueueReader final : public service::DeliverySink {
   PublishWriter& writer_;
   std::array<QueueId, 2> own_queues_;  // for QoS 0 and 1; none until it is consumed
   bool is_paused_ = false, needs_update_ = false, has_failed_ = false, has_unwritten_ = false;
-  bool awaits_id_ = false;                // the next delivery waits for its packet id
-  std::uint64_t update_version_ = 0;      // of the permissions, when the update was requested
-  std::map<std::string, Error> revoked_;  // by binding key
+  bool awaits_id_ = false;            // the next delivery waits for its packet id
+  std::uint64_t update_version_ = 0;  // of the permissions, when the update was requested
   // The latest delivery. It is settled when its whole body has arrived.
   Action action_ = Action::send;
   DeliveryTag tag_;

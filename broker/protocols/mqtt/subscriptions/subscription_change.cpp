@@ -187,16 +187,14 @@ Result<void> SubscriptionChange::check_permissions(const Item& item) const {
   service::Client& client = context_.client;
   service::Login& login = client.login();
   const Subscription& wanted = item.wanted;
-  const std::string& exchange = context_.settings.exchange;
   Result<void> allowed = login.may(Access::write, Resource::queue, wanted.queue);
-  // A client must be able to end a subscription whose read permission was revoked.
-  if (!item.subscribes) return allowed;
-  if (allowed) allowed = may_use_queue(client, wanted.queue);
-  if (allowed && wanted.is_shared())
+  if (allowed && item.subscribes) allowed = may_use_queue(client, wanted.queue);
+  if (allowed && item.subscribes && wanted.is_shared())
     allowed = may_use_queue(client, mqtt_queue_name(context_.client_id, 1));
-  if (allowed) allowed = login.may(Access::read, Resource::exchange, exchange);
   if (!allowed) return allowed;
-  return login.permissions().check_bind(client.context().catalog(), exchange, wanted.binding_key);
+  // An UNSUBSCRIBE needs this too. The messages that a revoked subscription has queued would
+  // otherwise be delivered, because only existing subscriptions are checked.
+  return login.may_subscribe(context_.settings.exchange, wanted.binding_key);
 }
 
 void SubscriptionChange::register_pending_filters() {

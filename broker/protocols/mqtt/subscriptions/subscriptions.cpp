@@ -84,7 +84,7 @@ bool Subscriptions::finish() {
 
 void Subscriptions::flush() {
   if (!is_changing() || finish_change()) {
-    if (replay_ && reader_.may_send() && !replay_->advance()) replay_.reset();
+    if (replay_ && !replay_->advance()) replay_.reset();
     if (!replay_) reader_.go_on();
     begin_waiting();
   }
