@@ -78,6 +78,7 @@ struct Publish {
   boost::container::small_vector<QueueId, 4> queues;
   bool persistent = false;               // delivery_mode 2
   bool names_refusers = false;           // level 4: see refusal_bit()
+  bool needs_queue = false;              // it is confirmed only by a queue; not in the log
   std::optional<std::uint8_t> priority;  // none: what the queue says
   std::optional<std::uint64_t> ttl_ms;   // `expiration`, already validated
   std::uint64_t delay_ms = 0;            // `x-delay`: ready so much later than it is committed

@@ -135,6 +135,7 @@ UndecidedCommand SessionCommands::waiting_for(const queue::ClientCommand& comman
     bytes +=
         p->content.size() + bytes_per_target * (std::max<std::size_t>(p->queues.size(), 1) - 1);
     waiting.is_commit = p->preparation.only_commits();
+    waiting.needs_queue = waiting.awaits_host = p->needs_queue;
     // No client waits for a dead letter's confirm, and it is resent unless its outcome is known.
     waiting.is_content = !p->content.dead_letter;
     if (waiting.is_content) waiting.deadline = now + config_.publish_timeout;
@@ -171,8 +172,8 @@ void SessionCommands::submit(std::vector<queue::ClientCommand> commands, Togethe
     waiting.with_next = together == Together::yes && &command != &commands.back();
     if (!is_refused)
       take(std::move(command), waiting, now);
-    else if (!waiting.told)
-      notifications_.add({waiting.origin, unknown_outcome(waiting)});
+    else
+      answer(waiting, unknown_outcome(waiting));
   }
   if (!held_.lost().empty()) submitted_ -= drop_lost(first);
   if (host_ != Host::none) track_transactions(first);
@@ -274,6 +275,13 @@ void SessionCommands::decide(const UndecidedCommand& command, queue::Outcome out
   ++decided_;
   bytes_ -= command.bytes;
   if (command.held_bytes > 0) set_held_bytes(held_bytes_ - command.held_bytes);
+  answer(command, outcome);
+}
+
+// For other publishes, `queue_gone` counts as a confirm.
+void SessionCommands::answer(const UndecidedCommand& command, queue::Outcome outcome) {
+  if (command.needs_queue && outcome.code == queue::OutcomeCode::queue_gone)
+    outcome = {queue::OutcomeCode::session_ended, 0};
   if (!command.told) notifications_.add({command.origin, outcome});
 }
 
@@ -412,6 +420,7 @@ void SessionCommands::hold(const queue::ClientCommand& command, UndecidedCommand
 void SessionCommands::answer_held(std::span<UndecidedCommand> commands) {
   for (UndecidedCommand& one : commands) {
     if (!one.is_content || one.told || one.needs_marks > held_.recorded()) continue;
+    if (one.awaits_host) continue;
     one.told = one.is_held = true;
     notifications_.add({one.origin, one.is_commit ? one.outcome_without_host() : held_outcome});
   }
@@ -424,7 +433,7 @@ std::size_t SessionCommands::drop_lost(std::size_t first) {
   for (const auto& [command, outcome] : dropped.commands) {
     bytes_ -= command.bytes;
     if (command.held_bytes > 0) set_held_bytes(held_bytes_ - command.held_bytes);
-    if (!command.told) notifications_.add({command.origin, outcome});
+    answer(command, outcome);
   }
   for (const queue::TransactionId& id : dropped.transactions)
     prepares_.erase(id);

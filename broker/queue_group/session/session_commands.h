@@ -69,6 +69,7 @@ class SessionCommands {
   void adopt(std::vector<queue::ClientCommand> commands, BootTime now);  // REQUIRES: none unsent
   void add(queue::ClientCommand&& command, const UndecidedCommand& waiting, BootTime now);
   void decide(const UndecidedCommand& command, queue::Outcome outcome);
+  void answer(const UndecidedCommand& command, queue::Outcome outcome);
   queue::Outcome unknown_outcome(const UndecidedCommand& command) const;
   bool has_ended() const { return stream_.phase() == session::ClientStream::Phase::ended; }
   BootTime patience() const;

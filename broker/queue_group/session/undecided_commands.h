@@ -24,11 +24,13 @@ struct UndecidedCommand {
   std::uint32_t bytes = 0;
   std::uint32_t held_bytes = 0;   // its memory, once its host has been unreachable
   std::uint32_t needs_marks = 0;  // see HeldQueues::recorded()
-  bool is_content = false;  // may be answered without the host, like a publish or a part of a body
-  bool is_held = false;     // has been answered in that way
-  bool is_commit = false;   // of a prepared message, which only who has it can confirm
-  bool told = false;        // answered, or nobody waits: its true outcome is dropped
-  bool with_next = false;   // goes in the batch of the one behind it
+  bool is_content = false;   // may be answered without the host, like a publish or a part of a body
+  bool is_held = false;      // has been answered in that way
+  bool is_commit = false;    // of a prepared message, which only who has it can confirm
+  bool needs_queue = false;  // see queue::Publish
+  bool awaits_host = false;  // is held like other content, but is not answered without the host
+  bool told = false;         // answered, or nobody waits: its true outcome is dropped
+  bool with_next = false;    // goes in the batch of the one behind it
 
   // Of queues that are gone.
   queue::Outcome outcome_without_host() const {

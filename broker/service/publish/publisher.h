@@ -42,6 +42,7 @@ class Publisher {
   SelectiveRetry& enable_selective_retry(bool is_trusted) {
     return sender_.enable_selective_retry(is_trusted);
   }
+  void confirm_only_stored() { sender_.confirm_only_stored(); }
 
   // The id by which durable subscriptions with noLocal recognise this publisher. It must live until
   // close().

@@ -149,6 +149,8 @@ void Sender::send(const Message& message, PublishTag tag, const Destinations& to
   }
   command.origin = sequencer_.origin(Purpose::publish, tag);
   command.fencing_token = to.fencing_token;
+  command.needs_queue =
+      tag != 0 && (confirms_only_stored_ || (selective_retry_ && message.mandatory));
   if (tag != 0) confirm_tracker_.expect(tag, to.groups.size() + to.replies.size(), to.found);
   if (!to.replies.empty())
     send_replies(to, whole_content(command.content, pieces), message.mandatory,

@@ -31,6 +31,10 @@ class Sender {
 
   // See SelectiveRetry. The result lives as long as the sender.
   SelectiveRetry& enable_selective_retry(bool is_trusted);
+  // For a client that removes each original once it is confirmed. From now on, a message is not
+  // confirmed while its queue's node is unreachable, and is nacked if its queue is gone. With
+  // selective retries, that applies to every mandatory message.
+  void confirm_only_stored() { confirms_only_stored_ = true; }
   // Where a routed message goes. The result is valid until the next call.
   const Destinations& select(PublishTag tag, const Destinations& routed) {
     return selective_retry_ ? select_for_retry(tag, routed) : routed;
@@ -85,6 +89,7 @@ class Sender {
   std::unique_ptr<SequenceGuard> sequence_guard_;
   std::uint64_t uploading_bytes_ = 0;
   bool has_unconfirmed_ = false;
+  bool confirms_only_stored_ = false;
 };
 
 }  // namespace warren::service

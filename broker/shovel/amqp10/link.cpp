@@ -39,6 +39,15 @@ amqp_client::Amqp10Link::Options receiver_options(const Subscription& subscripti
   return options;
 }
 
+// Warren then accepts a message for a queue only once that queue has it.
+std::string sender_properties() {
+  std::string properties;
+  amqp10::Writer writer(properties);
+  const auto map = writer.begin_map();
+  writer.symbol("warren:forwards").boolean(true).end(map);
+  return properties;
+}
+
 }  // namespace
 
 Link::Link(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance,
@@ -52,6 +61,7 @@ Link::Link(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowan
       .handshake = {.product = "Warren", .name = name, .max_frame_size = frame_bytes},
       .link = {.role = deliveries_ ? amqp10::Role::receiver : amqp10::Role::sender,
                .address = address.value_or(""),
+               .properties = deliveries_ ? std::string() : sender_properties(),
                .is_absent = !address || attaches_on_subscribe},
       .read_sizes = {2u << 10, frame_bytes + (4u << 10)}};
   const auto on_settled = [this](const amqp_client::Settlement& range) {

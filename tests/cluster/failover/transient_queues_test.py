@@ -10,6 +10,7 @@ from fleet import SECRET, Fleet
 from management import Management
 from mqtt_peer import Peer, Will
 from remedies import following
+from timing import HANG_S
 from warren_cluster import HTTP_OFFSET, freeze, wait_until
 
 MQTT_OFFSET = 5000
@@ -184,6 +185,42 @@ def test_a_move_to_an_unreachable_queue_keeps_the_originals(nodes):
     wait_until(lambda: api.ask(*move).status == 200, what="the move")
     assert bodies(consumer, "destination", 1) == [b"original"]
     assert publisher.queue_declare("source", passive=True).method.message_count == 0
+
+
+@pytest.mark.parametrize("protocol", ["amqp091", "amqp10"])
+def test_a_shovel_keeps_a_message_until_its_queue_has_it(nodes, protocol):
+    holder, source, target = nodes[0], f"from-{protocol}", f"to-{protocol}"
+    api, channel = Management(holder.port + HTTP_OFFSET), channel_on(holder)
+    uri = f"amqp://guest:guest@{holder.host}:{holder.port}"
+    end = {"dest-queue": target} if protocol == "amqp091" else {"dest-address": f"/queues/{target}"}
+    for queue in (source, target):
+        channel.queue_declare(queue, durable=True)
+    api.do("PUT", f"parameters/shovel/%2F/{protocol}", {"value": end | {
+        "src-uri": uri, "src-queue": source, "dest-uri": uri, "dest-protocol": protocol,
+        "dest-predeclared": True, "reconnect-delay": 0.2}})
+    runner = wait_until(lambda: next((row["node"] for row in api.get("shovels")
+                                      if (row["name"], row["state"]) == (protocol, "running")),
+                                     None), what="the shovel")
+    host = next(node for node in nodes[1:] if node.name != runner)
+    channel.queue_delete(target)
+    consumer = channel_on(host, target, f"beside-{protocol}")
+    channel.basic_publish("", source, b"first")
+    assert bodies(consumer, target, 1) == [b"first"]
+
+    with frozen(host):
+        channel.basic_publish("", source, b"second")
+        wait_until(lambda: channel.queue_declare(source, passive=True).method.message_count == 0,
+                   what="the delivery to the shovel")
+        channel.basic_publish("", f"beside-{protocol}", b"")  # returns once messages are held
+        host.kill()
+    host.start().ready()
+    channel.queue_declare(target, durable=True)
+    # The first message is repeated if its acknowledgement was lost with the host.
+    for method, _, body in channel.consume(target, auto_ack=True, inactivity_timeout=HANG_S):
+        assert method, "the message is lost"
+        if body == b"second":
+            break
+    api.do("DELETE", f"parameters/shovel/%2F/{protocol}")
 
 
 def test_the_holders_end_ends_only_the_queues_that_it_held_messages_for(nodes):

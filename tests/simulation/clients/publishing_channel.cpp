@@ -97,6 +97,7 @@ class PublishingChannel::Connection final : private PublisherSinks {
                                         tag_for(std::move(done)), enlist()));
     if (channel_.publisher().waiting() > 0) ++world_.tally["publish waits for a routing lease"];
   }
+  void confirm_only_stored() { channel_.publisher().confirm_only_stored(); }
   void begin_upload(queue::Content content, OnResult done) {
     upload_ = content;
     content.body = {};
@@ -219,6 +220,10 @@ std::string PublishingChannel::name_of(QueueId queue) const {
 
 void PublishingChannel::publish(Publication message, OnResult done) {
   connection()->publish(encode_publication(std::move(message)), std::move(done));
+}
+
+void PublishingChannel::confirm_only_stored() {
+  connection()->confirm_only_stored();
 }
 
 void PublishingChannel::begin_upload(Publication message, OnResult done) {

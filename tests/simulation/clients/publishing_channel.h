@@ -57,6 +57,8 @@ class PublishingChannel {
   std::string name_of(QueueId queue) const;
   // Without `done` no confirm is requested. REQUIRES: no `done` within a transaction.
   void publish(Publication message, OnResult done = nullptr);
+  // As a shovel to a queue; see service::Sender.
+  void confirm_only_stored();
   // A large message. The body of `message` follows its parts.
   void begin_upload(Publication message, OnResult done = nullptr);
   void add_part(std::string part);

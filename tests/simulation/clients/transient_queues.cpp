@@ -27,6 +27,7 @@ void TransientQueues::start() {
     client.uses_transactions = clients_.size() % 2 == 0;
     step(client);
   }
+  step(clients_.emplace_back(Client{.pause = Milliseconds(300), .forwards = true}));
 }
 
 void TransientQueues::step(Client& client) {
@@ -38,6 +39,7 @@ void TransientQueues::step(Client& client) {
     client.is_committing = false;
     if (!client.channel.is_open()) return;
     if (client.uses_transactions) client.channel.select_transactions();
+    if (client.forwards) client.channel.confirm_only_stored();
   }
   if (client.is_committing || !client.channel.is_ready()) return;
   const std::string name = client.channel.name_of(client.queue);
@@ -70,11 +72,12 @@ void TransientQueues::publish(Client& client, const std::string& name) {
   Queue& queue = queues_[client.queue];
   const std::size_t size = ++queue.published;
   Publication message{.queues = {name}, .body = std::string(size, 't')};
-  if (!client.uses_transactions)
-    return client.channel.publish(std::move(message),
-                                  [&queue, size](service::PublishResult result) {
-                                    if (service::is_confirmed(result)) queue.confirmed.insert(size);
-                                  });
+  const auto on_result = [this, &client, id = client.queue, size](service::PublishResult result) {
+    if (!service::is_confirmed(result)) return;
+    queues_[id].confirmed.insert(size);
+    if (client.forwards) check_stored(id, size);
+  };
+  if (!client.uses_transactions) return client.channel.publish(std::move(message), on_result);
   message.queues.push_back(client.channel.name_of(durable_));
   client.channel.publish(std::move(message));
   if (!client.channel.is_open()) return;
@@ -83,6 +86,24 @@ void TransientQueues::publish(Client& client, const std::string& name) {
     client.is_committing = false;
     if (result.state == service::CommitState::committed) queue.confirmed.insert(size);
   });
+}
+
+// The queue may have ended since its host has answered.
+void TransientQueues::check_stored(QueueId id, std::size_t size) {
+  const SessionId host = queues_[id].host;
+  Process* process = cluster_.process(host.node);
+  if (process == nullptr || process->incarnation() != host.incarnation) return;
+  queue_group::LocalGroup* local = process->lanes().of(local_group_of(host.node)).queues().local();
+  const queue::QueueRecord* record =
+      local == nullptr ? nullptr : local->replica().state().machine().find(id);
+  if (record == nullptr) return;
+  bool is_stored = false;
+  record->messages.for_each([&](const queue::Message& message) {
+    is_stored |= message.size == size;
+    return !is_stored;
+  });
+  if (!is_stored)
+    world_.violation(fmt::format("transient queue {} does not yet have a confirmed message", id));
 }
 
 bool TransientQueues::note_marks() {

@@ -1,6 +1,7 @@
 // TransientQueues: clients that publish to transient queues from every node, also in transactions
 // with a durable queue. Nobody consumes, so a queue that still exists after the faults must have
-// every message that was confirmed. A message is identified by its size.
+// every message that was confirmed. A client that forwards, like a shovel, must be confirmed only
+// what its queue already has. A message is identified by its size.
 #pragma once
 
 #include <cstddef>
@@ -34,7 +35,7 @@ class TransientQueues {
   };
   struct Client {
     Milliseconds pause{};
-    bool uses_transactions = false, is_committing = false;
+    bool uses_transactions = false, forwards = false, is_committing = false;
     PublishingChannel channel;
     QueueId queue;
   };
@@ -42,6 +43,7 @@ class TransientQueues {
   void step(Client& client);
   void declare(Client& client);
   void publish(Client& client, const std::string& name);
+  void check_stored(QueueId id, std::size_t size);
   bool note_marks();  // returns true if a node's catalog has any
   void check(QueueId id, const Queue& queue, const catalog::Snapshot& catalog);
 

@@ -145,6 +145,9 @@ Result<void> PublishingLink::check_temporary_topic() const {
 void PublishingLink::write_answer() {
   Attach attach = default_answer();
   if (Target& target = attach.target.value(); target.dynamic) describe_temporary(target, address_);
+  // A shovel sets this. Behind an exchange, it would delay the messages of other queues.
+  if (group_ && request().properties.find("warren:forwards").as_bool().value_or(false))
+    channel_->publisher().confirm_only_stored();
   if (has_symbol(request().desired_capabilities, "DELAYED_DELIVERY"))
     attach.offered_capabilities = {"DELAYED_DELIVERY"};
   answer(attach);

@@ -51,6 +51,19 @@ class LostHostTest : public LocalGroupTest {
   QueueId declare_limited(const std::string& length) {
     return declare({{"x-max-length", "long", length}, {"x-overflow", "longstr", "reject-publish"}});
   }
+  // As a shovel does.
+  void forward(QueueId to) {
+    Publish one = naming(to, {}, 0);
+    one.needs_queue = true;
+    client->submit({ClientCommand(one)}, now);
+    turn(*client);
+  }
+  std::vector<OutcomeCode> codes() const {
+    std::vector<OutcomeCode> all;
+    for (const CommandOutcome& one : front.outcomes)
+      all.push_back(one.outcome.code);
+    return all;
+  }
   TransactionStep step(TransactionAction action, std::uint64_t number) const {
     const TransactionId id{{NodeId(1), fixture.incarnation()}, number};
     return {.action = action, .id = id, .primary = GroupId(1)};
@@ -281,6 +294,53 @@ TEST_F(LostHostTest, AnotherHostsFloodLeavesAnEqualShare) {
   EXPECT_TRUE(exists(queue));
   publish_many(queue, 50);
   EXPECT_FALSE(exists(queue));
+}
+
+TEST_F(LostHostTest, AForwardedMessageIsConfirmedOnlyByItsHost) {
+  meet();
+  forward(queue);  // is in a batch when the host becomes unreachable
+  lose();
+  forward(queue);
+  wait(*client, 1s);
+  EXPECT_EQ(front.outcomes.size(), 1u);
+  come_back();
+  ASSERT_EQ(front.outcomes.size(), 3u);
+  EXPECT_EQ(front.outcomes[1].outcome, Outcome());
+  EXPECT_EQ(front.outcomes[2].outcome, Outcome());
+  EXPECT_EQ(ready(queue), 3u);
+}
+
+TEST_F(LostHostTest, AForwardedMessageIsNackedAtTheTimeoutAndAtTheHostsEnd) {
+  using enum OutcomeCode;
+  meet();
+  lose();
+  forward(queue);
+  wait(*client, config.publish_timeout);
+  forward(queue);
+  client->abandon(true);
+  forward(queue);
+  EXPECT_EQ(codes(), (std::vector{ok, timed_out, session_ended, session_ended}));
+}
+
+TEST_F(LostHostTest, AForwardedMessageIsNackedIfItsQueueOverflows) {
+  config.held_bytes = 20'000;
+  meet();
+  lose();
+  for (int i = 0; i < 100; ++i)
+    forward(queue);
+  ASSERT_FALSE(exists(queue));
+  EXPECT_EQ(front.outcomes.size(), 101u);
+  EXPECT_EQ(confirmed(), 1u);
+}
+
+TEST_F(LostHostTest, AForwardedMessageIsNackedIfItsQueueWasDeleted) {
+  meet();
+  fixture.run(catalog::DeleteQueue{queue});
+  declare();  // gives the host the new catalog
+  publish(*client, queue, now);
+  forward(queue);
+  settle(*client, front);
+  EXPECT_EQ(codes(), (std::vector{OutcomeCode::queue_gone, OutcomeCode::session_ended}));
 }
 
 TEST_F(LostHostTest, AQueueThatRefusesAHeldMessageIsDeleted) {
