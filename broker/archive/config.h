@@ -23,7 +23,7 @@ struct Config {
   Milliseconds shortest_hold{20}, longest_hold{640};
   Milliseconds idle_cut_period{10'000};
   Milliseconds job_time{2000};        // a node begins no further object of a job after this
-  Milliseconds claim_period{60'000};  // how often the bucket is checked for this cluster's claim
+  Milliseconds claim_period{60'000};  // between the checks of the claim, and between audits
   Milliseconds shortest_keep{10'000};
   // Sees each hold that ends on this node: how long it has lasted. Any reactor; may be empty.
   std::function<void(BootTime)> on_pause;

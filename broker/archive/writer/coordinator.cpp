@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/archive/format/objects.h"
+#include "broker/archive/writer/audit.h"
 #include "broker/archive/writer/claims.h"
 #include "broker/archive/writer/witnesses.h"
 #include "broker/catalog/failed_groups.h"
@@ -17,6 +18,8 @@ namespace {
 constexpr Milliseconds spoilt_cut_delay{50}, failure_delay{1000};
 constexpr Milliseconds shortest_prune_period{2000}, longest_prune_period = std::chrono::hours(6);
 constexpr Milliseconds first_prune_delay{60'000};
+// Audits then need at most one request in two seconds, however large the archive is.
+constexpr Milliseconds rest_per_audited_object{2};
 
 std::uint64_t saturating_difference(std::uint64_t from, std::uint64_t taken) {
   return from - std::min(from, taken);
@@ -90,7 +93,8 @@ void Coordinator::tick() {
   jobs_->allow_retries();
   advance();
   if (progress_->has_news() && now() - work_.recorded_at >= 2 * setting_.interval) write_record();
-  if (work_.prune.begin(now())) prune();
+  if (!work_.audit.is_running && work_.prune.begin(now())) prune();
+  if (!work_.prune.is_running && work_.audit.begin(now())) audit();
 }
 
 void Coordinator::tick_for_next_cut() {
@@ -255,6 +259,17 @@ void Coordinator::write_record() {
     advance();
   };
   bucket_->put(name, Payload(record->SerializeAsString()).seal(name), on_written);
+}
+
+void Coordinator::audit() {
+  const auto on_audited = [this](const Result<void>& result, std::uint64_t listed) {
+    problems_.note("audit", result, now());
+    const Milliseconds rest = rest_per_audited_object * static_cast<std::int64_t>(listed);
+    const Milliseconds period = with_.config.claim_period;
+    work_.audit.end(now() +
+                    (result ? std::max(rest, period) : std::min(rest + failure_delay, period)));
+  };
+  audit_objects(*bucket_, name_, progress_->uploaded(), on_audited);
 }
 
 void Coordinator::prune() {

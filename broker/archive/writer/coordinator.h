@@ -61,6 +61,7 @@ class Coordinator {
   void on_cut(Cut taken, const Result<Leaders>& leaders);
   void advance();
   void write_record();
+  void audit();
   void prune();
 
   const Parts with_;
@@ -72,7 +73,7 @@ class Coordinator {
   std::string logged_problem_;
   bool is_claimed_ = false;
   struct {
-    Work claim, cut, record, prune{.due_at = never};
+    Work claim, cut, record, audit, prune{.due_at = never};
     BootTime cut_at{}, recorded_at{};  // when they last succeeded
   } work_;
   std::optional<Progress> progress_;  // once the newest record is loaded

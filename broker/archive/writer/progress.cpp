@@ -7,7 +7,7 @@ namespace warren::archive {
 
 namespace {
 
-constexpr std::size_t most_waiting_cuts = 256;
+constexpr std::size_t most_waiting_cuts = 256, most_recent_jobs = 256;
 constexpr int most_gaps = 32;
 // States take at most this share of what a group uploads.
 constexpr std::uint64_t log_per_state_byte = 8;
@@ -137,13 +137,17 @@ std::optional<proto::UploadRequest> Progress::base_job(std::uint32_t id, Number 
 
 void Progress::add_log(Number number, const proto::UploadedEntries& entries) {
   proto::ArchivedGroup& group = head(entries.group());
-  const auto begin_log = [&](proto::ArchivedBase& base) {
+  const auto add_to = [&](proto::ArchivedBase& base) {
+    base.set_log_objects(base.log_objects() + entries.own_objects());
     if (base.log_from() != 0) return;
     base.set_log_from(number);
     base.set_shared_bytes(record_.shared_bytes());
+    // Later jobs of other nodes may have ended first.
+    for (auto job = recent_shared_.upper_bound(number); job != recent_shared_.end(); ++job)
+      base.set_shared_objects(base.shared_objects() + job->second);
   };
-  begin_log(*group.mutable_base());
-  if (group.has_next_base()) begin_log(*group.mutable_next_base());
+  add_to(*group.mutable_base());
+  if (group.has_next_base()) add_to(*group.mutable_next_base());
   group.set_log_to(number);
   group.set_shared_bytes(record_.shared_bytes());
   group.set_archived(entries.through());
@@ -154,13 +158,28 @@ void Progress::add_log(Number number, const proto::UploadedEntries& entries) {
   group.set_live_bytes(entries.live_bytes());
 }
 
+void Progress::count_shared(Number number, std::uint64_t objects) {
+  recent_shared_[number] = objects;
+  if (recent_shared_.size() > most_recent_jobs) recent_shared_.erase(recent_shared_.begin());
+  const auto add_to = [&](proto::ArchivedBase& base) {
+    if (base.log_from() != 0 && base.log_from() <= number)
+      base.set_shared_objects(base.shared_objects() + objects);
+  };
+  for (proto::ArchivedGroup& group : *record_.mutable_groups()) {
+    add_to(*group.mutable_base());
+    if (group.has_next_base()) add_to(*group.mutable_next_base());
+  }
+}
+
 void Progress::on_uploaded(const proto::UploadRequest& job, const proto::UploadReply& reply) {
   has_news_ |= reply.objects() > 0;
   proto::ArchiveSummary& sums = *record_.mutable_summary();
   sums.set_bytes(sums.bytes() + reply.bytes());
   sums.set_objects(sums.objects() + reply.objects());
   record_.set_shared_bytes(record_.shared_bytes() + reply.shared_bytes());
+  std::uint64_t own_objects = 0;
   for (const proto::UploadedEntries& entries : reply.entries()) {
+    own_objects += entries.own_objects();
     if (job.kind() == proto::UploadRequest::LOG) {
       add_log(job.number(), entries);
       continue;
@@ -169,7 +188,10 @@ void Progress::on_uploaded(const proto::UploadRequest& job, const proto::UploadR
     base.set_copied(entries.through());
     base.set_exact_from(std::max(base.exact_from(), entries.exact_from()));
     base.set_bytes(base.bytes() + entries.bytes());
+    base.set_objects(base.objects() + entries.own_objects());
   }
+  if (job.kind() == proto::UploadRequest::LOG && reply.objects() > own_objects)
+    count_shared(job.number(), reply.objects() - own_objects);
   if (reply.has_state()) {
     proto::ArchivedGroup& group = head(job.tasks(0).group());
     *group.mutable_next_state() = reply.state();

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -48,6 +49,7 @@ class Progress {
   void on_pruned(std::uint64_t oldest_ms);
 
   const Positions& recorded() const { return recorded_; }
+  const proto::ArchiveRecord& uploaded() const { return record_; }
   const proto::ArchiveSummary& summary() const { return record_.summary(); }
   std::uint32_t copying_groups() const;
 
@@ -63,6 +65,7 @@ class Progress {
   bool is_lost(const WaitingCut& cut) const;
   bool is_base_due(const proto::ArchivedGroup& group, Milliseconds keep) const;
   void add_log(Number number, const proto::UploadedEntries& entries);
+  void count_shared(Number number, std::uint64_t objects);
   void promote();
   void note_recorded(const proto::ArchiveRecord& record);
 
@@ -70,6 +73,7 @@ class Progress {
   proto::ArchiveRecord record_;  // without moments
   Positions recorded_;
   Cut newest_;
+  std::map<Number, std::uint64_t> recent_shared_;  // the shared objects of the latest jobs
   std::deque<WaitingCut> waiting_;
   std::uint64_t last_serial_ = 0, recording_through_ = 0;
   bool has_news_ = false;

@@ -5,6 +5,7 @@ import shutil
 
 import archiving
 import pytest
+from archive_figures import metrics
 from archiving import (
     api,
     await_moment,
@@ -149,6 +150,29 @@ def test_an_archive_that_has_lost_its_claim_fails_until_it_is_started_again(
     with following(api(node), "archive_failing", "run 'warrenctl stop_archive' and start it again"):
         node.ctl("stop_archive")
         archiving.start(node, url)
+    node.ctl("verify_archive")
+
+
+@pytest.mark.parametrize("restarts", [True, pytest.param(False, marks=pytest.mark.slow)])
+def test_deleted_objects_are_reported_until_they_are_put_back(
+        fleet: Fleet, url: str, folder: pathlib.Path, restarts: bool) -> None:
+    """A new coordinator audits at once, and a running one after a minute."""
+    node = fleet.nodes[0].start().ready()
+    archiving.start(node, url)
+    earlier = set(folder.glob("*/log/*/*"))
+    node.fill(1)
+    await_moment(node)
+    if restarts:
+        node.kill()
+    newest = {path: path.read_bytes() for path in set(folder.glob("*/log/*/*")) - earlier}
+    for path in newest:
+        path.unlink()
+    if restarts:
+        node.start().ready()
+    with following(api(node), "archive_failing", "/log/ were deleted"):
+        assert metrics(node).sum("warren_archive_failing") == 1
+        for path, content in newest.items():
+            path.write_bytes(content)
     node.ctl("verify_archive")
 
 

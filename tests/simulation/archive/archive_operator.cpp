@@ -63,6 +63,8 @@ void ArchiveOperator::step() {
   const archive::Status status = archiver.status();
   if (status.state == archive::Status::State::halted)
     return world_.violation("the archive has halted: " + status.problem);
+  if (status.problem.contains("were deleted"))
+    return world_.violation("the audit misses objects: " + status.problem);
   if (status.state == archive::Status::State::off || (world_.faulty && world_.chance(30))) {
     world_.note("the archive is started");
     archiver.start_archive({"file:/simulated", keep_, Milliseconds(world_.draw(100, 500))},
