@@ -48,7 +48,7 @@ Result<Setting> ordered_setting(const Config& config, const catalog::Snapshot& c
         "an archive needs feature level 6: upgrade all nodes, and run 'warrenctl "
         "enable_feature_flag all'");
   Setting setting = setting_of(catalog).value_or(Setting());
-  if (!std::exchange(setting.halted, {}).empty()) setting.started_ms = 0;
+  if (!std::exchange(setting.halted, {}).empty()) setting.started_ms = setting.unverified_ms = 0;
   if (setting.started_ms != 0 && plain_url(setting.url) != plain_url(order.url))
     return bad_order(
         fmt::format("the cluster already has an archive at {}: run 'warrenctl stop_archive' first",
@@ -91,6 +91,7 @@ class Archiver::Parts {
   void start_archive(const StartOrder& order, const Done<void>& done);
   void stop_archive(const Done<void>& done);
   void await_last_moment(const std::function<void()>& done);
+  void on_verified(const VerifiedMoment& moment);
   Status status() const { return participant_.status(); }
   const Inbox& inbox() const { return inbox_; }
 
@@ -230,6 +231,21 @@ void Archiver::Parts::stop_archive(const Done<void>& done) {
   });
 }
 
+void Archiver::Parts::on_verified(const VerifiedMoment& moment) {
+  const auto catalog = around_.node_status.catalog();
+  auto setting = catalog ? setting_of(*catalog) : std::nullopt;
+  if (!timer_.is_active() || !setting || plain_url(setting->url) != plain_url(moment.url) ||
+      setting->timeline(*catalog).name() != moment.timeline)
+    return;
+  const std::uint64_t unverified_ms = moment.has_passed ? 0 : moment.time_ms;
+  if (std::exchange(setting->unverified_ms, unverified_ms) == unverified_ms) return;
+  define(change_setting(*catalog, *setting), [](const Result<void>& stored) {
+    if (!stored)
+      runtime::log_warning("the archive's status lacks the result of this verification: {}",
+                           stored.error().text);
+  });
+}
+
 Archiver::Archiver(Config config, Surroundings around)
     : parts_(std::make_unique<Parts>(std::move(config), std::move(around))) {}
 
@@ -254,6 +270,10 @@ void Archiver::stop_archive(Done<void> done) {
 
 void Archiver::await_last_moment(std::function<void()> done) {
   parts_->inbox().to(std::bind_front(&Parts::await_last_moment, parts_.get()))(std::move(done));
+}
+
+void Archiver::on_verified(VerifiedMoment moment) {
+  parts_->inbox().to(std::bind_front(&Parts::on_verified, parts_.get()))(std::move(moment));
 }
 
 Status Archiver::status() const {

@@ -44,6 +44,13 @@ struct StartOrder {
   std::optional<Milliseconds> keep, interval;
 };
 
+// The result of reading all objects of the newest moment at a URL.
+struct VerifiedMoment {
+  std::string url, timeline;
+  std::uint64_t time_ms = 0;
+  bool has_passed = false;
+};
+
 class Archiver {
  public:
   Archiver(Config config, Surroundings around);
@@ -60,6 +67,8 @@ class Archiver {
   // Awaits a last moment. The objects stay in the bucket. Fails with not_found if there is no
   // archive.
   void stop_archive(Done<void> done);
+  // If that is the running archive, a failure is its problem until a verification passes.
+  void on_verified(VerifiedMoment moment);
   Status status() const;  // of the whole cluster, as this node has last heard it; cheap
 
  private:

@@ -16,7 +16,8 @@ struct Setting {
   std::string url;
   Milliseconds keep = std::chrono::days(7), interval{1000};
   std::uint64_t started_ms = 0;
-  std::string halted;  // why the archive has stopped by itself; empty while it runs
+  std::string halted;               // why the archive has stopped by itself; empty while it runs
+  std::uint64_t unverified_ms = 0;  // the moment of the last verification, if that has failed
 
   Timeline timeline(const catalog::Snapshot& catalog) const {
     return {started_ms, catalog.layout().former_ids.size(), catalog.cluster_id()};

@@ -1,11 +1,14 @@
 #include "broker/archive/writer/participant.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "broker/archive/writer/claims.h"
 #include "broker/archive/writer/witnesses.h"
+#include "broker/base/utc_time.h"
 #include "broker/cluster/lane/gather.h"
 
 namespace warren::archive {
@@ -172,6 +175,12 @@ Status Participant::status() const {
   if (has_moment)
     status.state = Milliseconds(status.lag_ms) > setting->gap_time() ? Status::State::behind
                                                                      : Status::State::current;
+  if (status.problem.empty() && setting->unverified_ms != 0)
+    status.problem = fmt::format(
+        "the verification of the moment {} has failed. Run 'warrenctl verify_archive' again, and "
+        "put back what it lacks. If you cannot, run 'warrenctl stop_archive' and start it again, "
+        "with the same --keep and --interval",
+        utc_time_text(static_cast<std::int64_t>(setting->unverified_ms)));
   if (!setting->halted.empty()) {
     status.state = Status::State::halted;
     status.problem = setting->halted;

@@ -115,6 +115,8 @@ Result<void> ArchiveVerifier::verify(bucket::Bucket& bucket, std::optional<std::
     return !stop.stop_requested();
   };
   const Result<archive::ReadProgress> read = archive::verify(bucket, *moment, on_progress);
+  if (on_verified_ && moment->is_newest && !stop.stop_requested())
+    on_verified_({latest()->url, moment->timeline, moment->time_ms, read.has_value()});
   if (!read) return std::unexpected(read.error());
   on_progress(*read);
   return {};

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -17,7 +18,11 @@ namespace warren {
 
 class ArchiveVerifier {
  public:
-  explicit ArchiveVerifier(bucket::OpenBucket open_bucket) : open_bucket_(std::move(open_bucket)) {}
+  // Called on the verifier's thread. A verification that was cancelled has no result.
+  using OnVerified = std::function<void(archive::VerifiedMoment)>;
+
+  explicit ArchiveVerifier(bucket::OpenBucket open_bucket, OnVerified on_verified = nullptr)
+      : open_bucket_(std::move(open_bucket)), on_verified_(std::move(on_verified)) {}
 
   // As in http::ArchiveControl.
   Result<http::Verification> start(std::string url, std::optional<std::uint64_t> until_ms);
@@ -31,6 +36,7 @@ class ArchiveVerifier {
   void finish(const Result<void>& result, bool is_cancelled);
 
   const bucket::OpenBucket open_bucket_;
+  const OnVerified on_verified_;
   mutable std::mutex mutex_;
   std::optional<http::Verification> latest_;
   std::jthread thread_;  // last, because it uses the other fields

@@ -21,7 +21,11 @@ std::unexpected<Error> archiver_is_absent() {
 }  // namespace
 
 NodeArchive::NodeArchive(bucket::OpenBucket open_bucket, cluster::NodeStatus& node_status)
-    : open_bucket_(std::move(open_bucket)), node_status_(node_status) {}
+    : open_bucket_(std::move(open_bucket)),
+      node_status_(node_status),
+      verifier_(open_bucket_, [this](archive::VerifiedMoment moment) {
+        if (is_running_) archiver_->on_verified(std::move(moment));
+      }) {}
 
 void NodeArchive::start(service::Backend& backend, peers::Wire& wire, DiskId disk,
                         storage::StoreHistory& history) {

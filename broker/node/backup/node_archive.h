@@ -45,7 +45,7 @@ class NodeArchive final : public http::ArchiveControl {
   metrics::PauseMeter pauses_;
   std::unique_ptr<archive::Archiver> archiver_;
   std::atomic<bool> is_running_{false};  // other threads use archiver_ only after they see this
-  ArchiveVerifier verifier_{open_bucket_};
+  ArchiveVerifier verifier_;
 };
 
 }  // namespace warren

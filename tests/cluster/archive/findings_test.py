@@ -176,6 +176,22 @@ def test_deleted_objects_are_reported_until_they_are_put_back(
     node.ctl("verify_archive")
 
 
+def test_a_failed_verification_is_reported_until_one_passes(
+        fleet: Fleet, url: str, folder: pathlib.Path) -> None:
+    one, two, _ = fleet.start(3)
+    archiving.start(one, url)
+    catalog_log = {path: path.read_bytes() for path in folder.glob("*/log/*/*-0")}
+    for path, content in catalog_log.items():
+        path.write_bytes(bytes(len(content)))
+    one.ctl("verify_archive", code=archiving.REFUSED)
+    with following(api(two), "archive_failing", "the verification of the moment"):
+        await_status(one.kill().start().ready(), lambda found: "verif" in (found["problem"] or ""))
+        assert metrics(two).sum("warren_archive_failing") == 1
+        for path, content in catalog_log.items():
+            path.write_bytes(content)
+        two.ctl("verify_archive")
+
+
 def test_an_excessive_duration_is_refused_with_its_range(fleet: Fleet, url: str) -> None:
     node = fleet.nodes[0].start().ready()
     for option, longest in ("--keep", "100 years"), ("--interval", "60 seconds"):
