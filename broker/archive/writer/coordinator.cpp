@@ -177,6 +177,7 @@ proto::ArchiveSurveyRequest Coordinator::news() {
   request.set_lag_ms(request.summary().newest_time() != 0
                          ? saturating_difference(stamp(), request.summary().unchanged_until())
                          : saturating_difference(inbox_.reactor().wall_ms(), setting_.started_ms));
+  if (progress_) problems_.note("copy", progress_->check_copies(), now());
   request.set_problem(problems_.shown(now()));
   const bool was_failing = !std::exchange(logged_problem_, request.problem()).empty();
   if (!was_failing && !request.problem().empty())

@@ -1,5 +1,7 @@
 #include "broker/archive/writer/progress.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -156,6 +158,7 @@ void Progress::add_log(Number number, const proto::UploadedEntries& entries) {
   group.set_log_bytes(group.log_bytes() + entries.bytes() +
                       entries.own_objects() * config_.request_bytes);
   group.set_live_bytes(entries.live_bytes());
+  if (entries.lacks_space()) lacks_space_ = entries.group();
 }
 
 void Progress::count_shared(Number number, std::uint64_t objects) {
@@ -261,6 +264,7 @@ proto::ArchiveRecord Progress::begin_record(Milliseconds gap_time) {
 void Progress::on_recorded(const proto::ArchiveRecord& record) {
   note_recorded(record);
   if (record.moments().empty()) return;
+  lacks_space_.reset();
   proto::ArchiveSummary& own = *record_.mutable_summary();
   own.set_newest_time(record.summary().newest_time());
   own.set_unchanged_until(record.summary().unchanged_until());
@@ -290,6 +294,21 @@ void Progress::on_pruned(std::uint64_t oldest_ms) {
 
 std::uint32_t Progress::copying_groups() const {
   return static_cast<std::uint32_t>(std::ranges::count_if(record_.groups(), needs_state));
+}
+
+// A suspended replica writes no snapshot.
+Result<void> Progress::check_copies() const {
+  for (std::size_t id = 0; std::cmp_less(id, record_.groups_size()); ++id)
+    if (head(id).is_failed() && needs_state(head(id)))
+      return fail(ReplyCode::internal_error,
+                  fmt::format("group {} has failed before its copy was complete, so no moment can "
+                              "be archived. Run 'warrenctl diagnose'",
+                              id));
+  if (!lacks_space_) return {};
+  return fail(ReplyCode::resource_error,
+              fmt::format("the leader of group {} is short of disk space, and discards its log "
+                          "before that is archived, so there is no new moment. Add space",
+                          *lacks_space_));
 }
 
 }  // namespace warren::archive

@@ -12,6 +12,7 @@
 #include "broker/archive/config.h"
 #include "broker/archive/format/names.h"
 #include "broker/archive/writer/queries.h"
+#include "broker/base/result.h"
 
 namespace warren::archive {
 
@@ -52,6 +53,8 @@ class Progress {
   const proto::ArchiveRecord& uploaded() const { return record_; }
   const proto::ArchiveSummary& summary() const { return record_.summary(); }
   std::uint32_t copying_groups() const;
+  // Fails if uploads may succeed for ever without completing a moment.
+  Result<void> check_copies() const;
 
  private:
   struct WaitingCut {
@@ -76,6 +79,7 @@ class Progress {
   std::map<Number, std::uint64_t> recent_shared_;  // the shared objects of the latest jobs
   std::deque<WaitingCut> waiting_;
   std::uint64_t last_serial_ = 0, recording_through_ = 0;
+  std::optional<std::uint32_t> lacks_space_;  // a group, since the newest moment
   bool has_news_ = false;
 };
 

@@ -80,6 +80,7 @@ void finish_run(cluster::Lane& lane, const RunOrder& order, bool is_sparse, Scan
     const auto index = exact_from(lane, order.group, scan);
     if (!index) return done(std::unexpected(index.error()));
     head.exact_from = *index;
+    scan.run.lacks_space = !order.only_live && store.is_short_of_space();
   } else if (store.first(head.group) > head.after.next()) {
     return read_run(lane, order, done);  // the log was compacted meanwhile
   } else if (!scan.absent.empty()) {

@@ -23,6 +23,7 @@ struct ReadRun {
   raft::Term term;               // of the entry `head.through`; 0 if that is unknown
   std::uint64_t live_bytes = 0;  // of the whole group
   raft::Index reset_at{};        // its last entry that gives the group up; 0 if it has none
+  bool lacks_space = false;      // as in proto::UploadedEntries
 };
 
 // Reads the next run, which may end early. Where the contiguous log does not reach, the run has

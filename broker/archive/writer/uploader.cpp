@@ -1,5 +1,7 @@
 #include "broker/archive/writer/uploader.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "broker/archive/writer/claims.h"
@@ -124,6 +126,7 @@ void Uploader::on_run(Result<ReadRun> run) {
       std::max({read.exact_from(), run->head.exact_from.value, run->reset_at.value}));
   read.set_bytes(read.bytes() + run->payload.size());
   read.set_live_bytes(run->live_bytes);
+  read.set_lacks_space(read.lacks_space() || run->lacks_space);
   task.set_after(read.through());
   const bool continues = task.after() < task.through() && inbox_.reactor().now() < job_->ends_at;
   if (continues) job_->tasks.push_back(task);
@@ -140,7 +143,8 @@ void Uploader::on_state_opened(Result<OpenState> state) {
   job_->state = *std::move(state);
   if (job_->state) return;
   if (inbox_.reactor().now() >= job_->ends_at)
-    return fail_job({.text = "a group writes no snapshot: run 'warrenctl diagnose'"});
+    return fail_job({.text = fmt::format("group {} writes no snapshot: run 'warrenctl diagnose'",
+                                         job_->tasks.front().group())});
   job_->is_waiting = true;
   job_->retry.start(snapshot_poll_period, [this] { read_next(); });
 }

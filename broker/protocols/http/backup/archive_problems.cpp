@@ -15,6 +15,8 @@ namespace {
 
 // Nothing can fill a gap, so it is reported only for this long. WarrenArchiveGap does the same.
 constexpr std::uint64_t recent_gap_ms = 3'600'000;
+// As for WarrenArchiveBehind.
+constexpr std::uint64_t longest_first_copy_ms = 3'600'000;
 
 std::string archive_time_text(std::uint64_t ms) {
   return utc_time_text(static_cast<std::int64_t>(ms));
@@ -36,7 +38,7 @@ void add_archive_problems(const archive::Status& status, std::uint64_t now_ms,
     problems.push_back({.kind = "archive_failing",
                         .summary = fmt::format("{} is failing: {}.", subject, status.problem),
                         .action = "Correct the cause. The archive then continues by itself."});
-  if (status.state == behind)
+  if (status.state == behind || (status.state == starting && status.lag_ms > longest_first_copy_ms))
     problems.push_back(
         {.kind = "archive_behind",
          .summary =

@@ -1,6 +1,7 @@
 // One group. A cut's time is its position in seconds.
 #include "broker/archive/writer/progress.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <vector>
@@ -23,6 +24,7 @@ class ArchiveProgressTest : public testing::Test {
     entries.set_exact_from(exact_from);
     entries.set_bytes(run_bytes);
     entries.set_live_bytes(live_bytes);
+    entries.set_lacks_space(lacks_space);
     progress.on_uploaded(job, reply);
   }
   void upload_state(std::uint64_t index) {
@@ -49,6 +51,7 @@ class ArchiveProgressTest : public testing::Test {
   proto::ArchiveRecord newest;
   Number number = 0;
   std::uint64_t run_bytes = 1, live_bytes = 0;
+  bool lacks_space = false;
 };
 
 TEST_F(ArchiveProgressTest, RecordsACutOnlyAfterItsEntries) {
@@ -112,6 +115,32 @@ TEST_F(ArchiveProgressTest, TheCutsAfterARepairWaitForAState) {
   upload_state(3);
   EXPECT_EQ(record(), Times({4}));
   EXPECT_EQ(newest.groups(0).state().index(), 3u);
+}
+
+TEST_F(ArchiveProgressTest, ReportsAGroupThatFailsDuringItsCopy) {
+  cut(9);
+  upload({}, 9, 9);
+  EXPECT_TRUE(progress.check_copies());
+  cut(10, true);
+  ASSERT_FALSE(progress.check_copies());
+  EXPECT_THAT(progress.check_copies().error().text, testing::HasSubstr("group 0 has failed"));
+  upload_state(9);
+  EXPECT_TRUE(progress.check_copies());
+}
+
+TEST_F(ArchiveProgressTest, ReportsALackOfSpaceUntilThereIsAMoment) {
+  cut(5);
+  lacks_space = true;
+  upload({}, 7, 8);
+  lacks_space = false;
+  upload({}, 9);
+  upload_state(9);
+  EXPECT_EQ(record(), Times());
+  ASSERT_FALSE(progress.check_copies());
+  EXPECT_THAT(progress.check_copies().error().text, testing::HasSubstr("short of disk space"));
+  cut(9);
+  EXPECT_EQ(record(), Times({9}));
+  EXPECT_TRUE(progress.check_copies());
 }
 
 TEST_F(ArchiveProgressTest, WritesABaseForGarbageButNotForGrowth) {
