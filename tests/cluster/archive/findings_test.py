@@ -18,7 +18,7 @@ from archiving import (
 from catching_up import groups
 from fleet import Fleet, Node
 from injected_bug import publish
-from remedies import following
+from remedies import following, matching
 
 
 def test_a_gap_is_reported_until_it_leaves_the_retention(fleet: Fleet, url: str) -> None:
@@ -204,6 +204,8 @@ def test_the_links_of_a_restored_cluster_are_resumed(fleet: Fleet, url: str) -> 
     archiving.start(source.start().ready(), url, "--keep", "1h")
     source.kill()
     moment = time_text(restore(copy, url))
+    assert not matching(api(copy), "links_paused")
+    api(copy).do("PUT", "parameters/federation-upstream/%2F/self", {"value": {"uri": "amqp://"}})
     with following(api(copy), "links_paused", moment) as finding:
         assert f"Restored to: {moment}" in copy.ctl("status")
         finding.run_commands()

@@ -2,12 +2,16 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <string>
 
 #include "broker/base/utc_time.h"
 #include "broker/catalog/internal_parameters.h"
+#include "broker/federation/upstream.h"
 #include "broker/inspect/command_text.h"
+#include "broker/shovel/claim_names.h"
+#include "broker/shovel/definition.h"
 
 namespace warren::http {
 
@@ -20,6 +24,15 @@ constexpr std::uint64_t longest_first_copy_ms = 3'600'000;
 
 std::string archive_time_text(std::uint64_t ms) {
   return utc_time_text(static_cast<std::int64_t>(ms));
+}
+
+bool has_shovels_or_upstreams(const catalog::Snapshot& catalog) {
+  return std::ranges::any_of(catalog.parameters().all(), [](const catalog::ParameterInfo* one) {
+    return one->component == shovel::component ||
+           one->component == federation::upstream_component ||
+           (one->component == catalog::internal_component &&
+            one->name.starts_with(shovel::static_claim_prefix));
+  });
 }
 
 }  // namespace
@@ -56,7 +69,8 @@ void add_archive_problems(const archive::Status& status, std::uint64_t now_ms,
 }
 
 void add_paused_links(const catalog::Snapshot& catalog, std::vector<inspect::Problem>& problems) {
-  if (const auto moment_ms = moment_of_paused_links(catalog))
+  if (const auto moment_ms = moment_of_paused_links(catalog);
+      moment_ms && has_shovels_or_upstreams(catalog))
     problems.push_back(
         {.kind = "links_paused",
          .summary = fmt::format("This cluster was restored from an archive to {}, so no shovel and "

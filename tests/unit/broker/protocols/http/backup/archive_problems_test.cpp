@@ -48,6 +48,9 @@ TEST(ArchiveProblems, PausedLinksNameTheRestoredMoment) {
   context.apply(catalog::PutParameter{"", catalog::internal_component,
                                       catalog::paused_links_parameter, "1700000000007"});
   add_paused_links(*context.catalog(), problems);
+  EXPECT_TRUE(problems.empty()) << "nothing is paused";
+  context.apply(catalog::PutParameter{"", catalog::internal_component, "static-shovel/a/b", "{}"});
+  add_paused_links(*context.catalog(), problems);
   ASSERT_EQ(problems.size(), 1u);
   EXPECT_THAT(problems[0].summary, testing::HasSubstr("2023-11-14T22:13:20.007Z"));
 }
