@@ -21,6 +21,7 @@ namespace warren::archive {
 namespace {
 
 constexpr Milliseconds setting_poll_period{1000}, bucket_check_time_limit{20'000};
+constexpr Milliseconds short_last_moment_limit{3000}, long_last_moment_limit{20'000};
 constexpr Milliseconds shortest_interval{100}, longest_interval{60'000};
 constexpr Milliseconds longest_keep = std::chrono::days(36'500);
 
@@ -90,7 +91,7 @@ class Archiver::Parts {
   }
   void start_archive(const StartOrder& order, const Done<void>& done);
   void stop_archive(const Done<void>& done);
-  void await_last_moment(const std::function<void()>& done);
+  void await_last_moment(Milliseconds time_limit, const LastMoment::Ended& done);
   void on_verified(const VerifiedMoment& moment);
   Status status() const { return participant_.status(); }
   const Inbox& inbox() const { return inbox_; }
@@ -209,26 +210,34 @@ void Archiver::Parts::start_archive(const StartOrder& order, const Done<void>& d
             on_claimed);
 }
 
-void Archiver::Parts::await_last_moment(const std::function<void()>& done) {
+void Archiver::Parts::await_last_moment(Milliseconds time_limit, const LastMoment::Ended& done) {
   const Status::State state = status().state;
-  if (state == Status::State::off || state == Status::State::halted) return done();
+  if (state == Status::State::off || state == Status::State::halted) return done(false);
   const auto waiting = last_moments_.emplace(last_moments_.end());
-  waiting->emplace(around_, [this, waiting, done] {
+  waiting->emplace(around_, time_limit, [this, waiting, done](bool is_archived) {
     last_moments_.erase(waiting);
-    done();
+    done(is_archived);
   });
 }
 
+// A broken archive must be stoppable too, so it is stopped whatever the result is.
 void Archiver::Parts::stop_archive(const Done<void>& done) {
-  const auto on_deleted = [done](Result<void> deleted) {
-    if (!deleted && deleted.error().code == ReplyCode::not_found)
-      deleted.error().text = "the cluster has no archive";
-    done(std::move(deleted));
-  };
-  await_last_moment([this, on_deleted] {
+  const auto stop = [this, done](bool is_archived) {
+    const Status last = status();
+    const auto on_deleted = [=](Result<void> deleted) {
+      if (!deleted && deleted.error().code == ReplyCode::not_found)
+        deleted.error().text = "the cluster has no archive";
+      if (!deleted || (is_archived && last.problem.empty())) return done(std::move(deleted));
+      done(bad_order(fmt::format(
+          "the archive is stopped, but may lack the latest changes, because it {}. 'warrenctl "
+          "verify_archive {}' shows what can be restored",
+          last.problem.empty() ? "got no last moment in time" : "had a problem", last.url)));
+    };
     define(catalog::DeleteParameter{"", catalog::internal_component, catalog::archive_parameter},
            on_deleted);
-  });
+  };
+  await_last_moment(status().problem.empty() ? long_last_moment_limit : short_last_moment_limit,
+                    stop);
 }
 
 void Archiver::Parts::on_verified(const VerifiedMoment& moment) {
@@ -269,7 +278,9 @@ void Archiver::stop_archive(Done<void> done) {
 }
 
 void Archiver::await_last_moment(std::function<void()> done) {
-  parts_->inbox().to(std::bind_front(&Parts::await_last_moment, parts_.get()))(std::move(done));
+  parts_->inbox().to([this, done = std::move(done)] {
+    parts_->await_last_moment(short_last_moment_limit, [done](bool) { done(); });
+  })();
 }
 
 void Archiver::on_verified(VerifiedMoment moment) {

@@ -65,7 +65,7 @@ class Archiver {
   // node can use the bucket. An operator's mistake is precondition_failed.
   void start_archive(StartOrder order, Done<void> done);
   // Awaits a last moment. The objects stay in the bucket. Fails with not_found if there is no
-  // archive.
+  // archive, and with precondition_failed if it has stopped one that may lack changes.
   void stop_archive(Done<void> done);
   // If that is the running archive, a failure is its problem until a verification passes.
   void on_verified(VerifiedMoment moment);

@@ -102,6 +102,14 @@ void Coordinator::tick_for_next_cut() {
     timer_.start(std::max<BootTime>(wait, spoilt_cut_delay), [this] { tick(); });
 }
 
+// A long interval must not delay the next attempt.
+void Coordinator::note_cut(const Result<Leaders>& leaders) {
+  problems_.note("cut", leaders.transform([](const auto&) {}), now());
+  work_.cut.end(now());
+  if (!leaders && setting_.interval > failure_delay)
+    timer_.start(failure_delay, [this] { tick(); });
+}
+
 void Coordinator::check_claim() {
   if (!bucket_) {
     const auto opened = with_.around.open_bucket(setting_.url);
@@ -197,8 +205,7 @@ void Coordinator::survey() {
         return tick_for_next_cut();
       }
     }
-    problems_.note("cut", leaders.transform([](const auto&) {}), now());
-    work_.cut.end(now());
+    note_cut(leaders);
   };
   cuts_.survey(news(), group_count(*with_.around.node_status.catalog()), on_surveyed);
 }
@@ -214,8 +221,7 @@ void Coordinator::cut(const Leaders& surveyed) {
 // This node has applied the catalog's position, because it has confirmed it as its leader. A group
 // that the catalog has gained meanwhile may have existed at the cut.
 void Coordinator::on_cut(Cut taken, const Result<Leaders>& leaders) {
-  work_.cut.end(now());
-  problems_.note("cut", leaders.transform([](const auto&) {}), now());
+  note_cut(leaders);
   if (!leaders && leaders.error().code == CutTaker::diverged) return halt();
   if (!leaders && leaders.error().code == CutTaker::too_slow) tick_for_next_cut();
   const auto catalog = with_.around.node_status.catalog();

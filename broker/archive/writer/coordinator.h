@@ -49,6 +49,7 @@ class Coordinator {
   void confirm_lead(const Done<void>& done);
   void tick();
   void tick_for_next_cut();
+  void note_cut(const Result<Leaders>& leaders);
   void check_claim();
   void on_checked(const Result<void>& claimed);
   void on_loaded(const Result<StartingPoint>& start);

@@ -8,21 +8,20 @@
 namespace warren::archive {
 
 namespace {
-constexpr Milliseconds last_moment_time_limit{3000}, hurry_time_limit{500}, hurry_period{50};
+constexpr Milliseconds hurry_time_limit{500}, hurry_period{50};
 }  // namespace
 
-LastMoment::LastMoment(const Surroundings& around, std::function<void()> done)
+LastMoment::LastMoment(const Surroundings& around, Milliseconds time_limit, Ended done)
     : around_(around),
       done_(std::move(done)),
       inbox_(around.lanes.of(catalog_group_id).reactor()),
       retry_(inbox_.reactor()),
       deadline_(inbox_.reactor()) {
-  deadline_.start(last_moment_time_limit, inbox_.to([done = done_] {
+  deadline_.start(time_limit, inbox_.to([done = done_] {
     runtime::log_warning(
         "the archive may lack the latest changes, because it got no last moment in time. "
-        "'warrenctl "
-        "verify_archive URL' shows its newest moment");
-    done();
+        "'warrenctl verify_archive URL' shows its newest moment");
+    done(false);
   }));
   ask();
 }
@@ -37,8 +36,7 @@ void LastMoment::ask() {
 
 void LastMoment::on_reply(const std::optional<proto::HurryReply>& reply) {
   if (reply && wanted_ == 0) wanted_ = reply->now();
-  if (reply && wanted_ != 0 && reply->archived_until() > wanted_)
-    return std::function<void()>(done_)();
+  if (reply && wanted_ != 0 && reply->archived_until() > wanted_) return Ended(done_)(true);
   retry_.start(hurry_period, [this] { ask(); });
 }
 

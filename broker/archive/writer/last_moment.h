@@ -1,4 +1,4 @@
-// LastMoment: waits briefly until the archive has everything that is confirmed now, and asks the
+// LastMoment: waits until the archive has everything that is confirmed now, and asks the
 // coordinator not to wait for its interval. Lives on the catalog's reactor.
 #pragma once
 
@@ -15,15 +15,16 @@ namespace warren::archive {
 
 class LastMoment {
  public:
-  // `done` is also called after a failure, which is logged. It may destroy this object.
-  LastMoment(const Surroundings& around, std::function<void()> done);
+  // `done` gets false after the time limit, which is logged. It may destroy this object.
+  using Ended = std::function<void(bool is_archived)>;
+  LastMoment(const Surroundings& around, Milliseconds time_limit, Ended done);
 
  private:
   void ask();
   void on_reply(const std::optional<proto::HurryReply>& reply);
 
   const Surroundings& around_;
-  const std::function<void()> done_;
+  const Ended done_;
   std::uint64_t wanted_ = 0;  // by the catalog's time
   Inbox inbox_;
   runtime::Timer retry_, deadline_;

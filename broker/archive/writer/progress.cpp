@@ -79,7 +79,7 @@ void Progress::add_cut(const Cut& cut) {
 }
 
 void Progress::on_unchanged(std::uint64_t stamp) {
-  if (!waiting_.empty())
+  if (!waiting_.empty() && waiting_.back().serial == last_serial_)
     waiting_.back().unchanged_until = stamp;
   else if (summary().newest_time() == newest_.time_ms)
     record_.mutable_summary()->set_unchanged_until(stamp);

@@ -111,14 +111,17 @@ int run_start_archive(const Options& options) {
 
 int run_stop_archive(const Options& options) {
   const json::value status = peek(options, archive_route);
-  if (const int code = erase(options, archive_route, {"this cluster has no archive"})) return code;
-  say(options, "The archive is stopped. Its objects are not deleted");
-  if (at(status, "url").is_null()) return exit_ok;
+  const int code = erase(options, archive_route, {"this cluster has no archive"});
+  if (code == exit_ok) say(options, "The archive is stopped. Its objects are not deleted");
+  // It also fails after it has stopped an archive that may lack changes.
+  const bool is_stopped =
+      code == exit_ok || display_text(peek(options, archive_route), "state") == "off";
+  if (!is_stopped || at(status, "url").is_null()) return code;
   const std::string setting = archive_setting_text(status);
   for (const std::string_view line : config::split(setting, '\n'))
     say(options, std::string(line));
   say(options, "A new start has the defaults, unless you repeat --keep and --interval");
-  return exit_ok;
+  return code;
 }
 
 int run_resume_links(const Options& options) {
@@ -213,7 +216,8 @@ constexpr Command archive_table[] = {
      "[--until TIME] [--cancel] [URL]", 0, 1, run_verify_archive},
     {"stop_archive",
      Help("Stops the archive", "",
-          "Its objects are kept and can be restored, but are no longer pruned."),
+          "Its objects are kept and can be restored, but are no longer pruned. If it may lack the "
+          "latest changes, it is stopped too, and the command exits with 65."),
      "", 0, 0, run_stop_archive, Prints::nothing},
     {"resume_links",
      Help("Starts the shovels and federation links of a cluster that was restored from an archive",

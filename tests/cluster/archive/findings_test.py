@@ -148,7 +148,7 @@ def test_an_archive_that_has_lost_its_claim_fails_until_it_is_started_again(
     [claim] = (folder / "timelines").iterdir()
     claim.unlink()
     with following(api(node), "archive_failing", "run 'warrenctl stop_archive' and start it again"):
-        node.ctl("stop_archive")
+        node.ctl("stop_archive", code=archiving.REFUSED)
         archiving.start(node, url)
     node.ctl("verify_archive")
 

@@ -56,9 +56,10 @@ def test_a_planned_stop_archives_the_last_changes(fleet: Fleet, url: str, ending
     count = 1 if ending == "one node" else 3
     nodes, copy = fleet.start(count, founders=count), fleet.nodes[3]
     nodes[0].fill(1)
-    archiving.start(nodes[0], url)
-    nodes[0].ctl("start_archive", "--interval", "60s", url + "/")
-    time.sleep(1.5)  # until the coordinator has the new interval
+    for spelling in url, url + "/":
+        nodes[0].ctl("start_archive", "--interval", "60s", spelling)
+    # The first cut is taken at once, and the next regular one a minute later.
+    await_status(nodes[0], lambda found: found["newest_ms"], 60 + timing.HANG_S)
     publish(nodes[0], "q1", "3")
     if ending == "stop_archive":
         nodes[-1].ctl("stop_archive")
@@ -69,6 +70,19 @@ def test_a_planned_stop_archives_the_last_changes(fleet: Fleet, url: str, ending
         assert [node.process.wait(timing.HANG_S) for node in nodes] == [0] * count
     restore(copy, url)
     assert copy.bodies("q1") == "0123"
+
+
+def test_stopping_an_archive_that_lacks_changes_is_no_success(
+        fleet: Fleet, folder: pathlib.Path) -> None:
+    node = fleet.nodes[0].start().ready()
+    mount = folder.with_name("mount")
+    mount.symlink_to(folder)
+    archiving.start(node, f"file:{mount}/orders")
+    mount.unlink()
+    await_status(node, lambda found: found["problem"], changing=True)
+    told = node.ctl("stop_archive", code=REFUSED)
+    assert "may lack the latest changes" in told and "Interval: 100ms" in told
+    assert status(node)["state"] == "off"
 
 
 def test_nothing_is_written_below_an_empty_mount_point(

@@ -20,6 +20,7 @@ routes:
     summary: Stop the archive
     responses:
       204: The archive has stopped. Its objects stay in the bucket.
+      400: The archive has stopped, but may lack the latest changes.
       404: The cluster has no archive.
   POST warren/archive/verification:
     summary: Start to check every object that a restore needs

@@ -94,6 +94,19 @@ TEST_F(ArchiveProgressTest, AnIdleTimeIsNoGap) {
   EXPECT_EQ(progress.summary().gaps_size(), 0);
 }
 
+TEST_F(ArchiveProgressTest, AnIdleTimeAfterALostCutDoesNotCountForTheCutBefore) {
+  cut(1);
+  progress.add_cut({2000, {1, 5}, {false, false}, 2000});
+  proto::UploadReply reply;
+  reply.add_entries()->set_group(1);
+  reply.mutable_entries(0)->set_exact_from(6);
+  progress.on_uploaded({}, reply);
+  progress.on_unchanged(9000);
+  upload({}, 1);
+  EXPECT_EQ(record(), Times({1}));
+  EXPECT_EQ(progress.summary().unchanged_until(), 1000u);
+}
+
 TEST_F(ArchiveProgressTest, ANewStateWaitsForTheCutsBeforeIt) {
   cut(1);
   cut(3);
