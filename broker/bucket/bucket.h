@@ -13,8 +13,8 @@
 
 namespace warren::bucket {
 
-// A folder takes other objects only while it has one with this prefix. Otherwise they would land on
-// the local disk, and count as stored, while a shared folder is not mounted.
+// A folder takes an object A/B only while it has the object with this prefix and A. Otherwise that
+// would land on the local disk, and count as stored, while a shared folder is not mounted.
 inline constexpr std::string_view anchor_prefix = "timelines/";
 
 struct ObjectInfo {

@@ -96,8 +96,10 @@ Result<void> FolderBucket::check_parent() const {
 }
 
 Result<void> FolderBucket::check_anchor(const std::string& name) const {
-  if (name.starts_with(anchor_) || access((root_ / anchor_).c_str(), X_OK) == 0) return {};
-  return folder_error(root_ / anchor_);
+  if (name.starts_with(anchor_)) return {};
+  const fs::path own = root_ / anchor_ / name.substr(0, name.find('/'));
+  if (access(own.c_str(), F_OK) == 0) return {};
+  return folder_error(own);
 }
 
 // A folder that vanishes is left to the caller's next step, which fails likewise.

@@ -14,7 +14,7 @@ namespace warren::bucket {
 class FolderBucket : public BlockingBucket {
  public:
   // `root` is absolute, without a slash at its end. The first put creates it, but not its parent.
-  // `anchor` is a folder in it, without which only names below that folder can be written.
+  // `anchor` is a folder in it. Any other name A/B can be written only while that has a file A.
   explicit FolderBucket(std::filesystem::path root, std::string_view anchor = "")
       : root_(std::move(root)), anchor_(anchor) {}
 

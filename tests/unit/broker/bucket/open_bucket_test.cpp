@@ -28,6 +28,14 @@ TEST(OpenBucket, AnEmptyMountPointTakesNoObjects) {
   EXPECT_TRUE(std::filesystem::is_empty(scratch.path));
 }
 
+TEST(OpenBucket, AClaimThatWasLeftOnTheLocalDiskAdmitsOnlyItsOwnTimeline) {
+  const ScratchFolder scratch;
+  const auto bucket = open_with("file:" + scratch.path.string()).value();
+  ASSERT_TRUE(put(*bucket, "timelines/old"));
+  EXPECT_TRUE(put(*bucket, "old/log/a"));
+  EXPECT_FALSE(put(*bucket, "new/log/a"));
+}
+
 TEST(OpenBucket, RefusesAUrlWithoutRepeatingIt) {
   const std::pair<std::string, const char*> cases[] = {
       {"s3://id:hush@bucket/a", "credentials"},
