@@ -95,8 +95,22 @@ Result<void> FolderBucket::check_parent() const {
   return folder_error(root_.parent_path());
 }
 
+// It resolves links, which may block, so opening a bucket cannot check this.
+Result<void> FolderBucket::check_outside_data_dir() const {
+  std::error_code absent;
+  for (fs::path folder = fs::weakly_canonical(root_, absent); folder.has_relative_path();
+       folder = folder.parent_path())
+    if (fs::equivalent(folder, data_dir_, absent))
+      return fail(ReplyCode::precondition_failed,
+                  fmt::format("{} is in the node's data directory, and would be lost with it: "
+                              "choose a folder outside {}",
+                              root_.string(), data_dir_.string()));
+  return {};
+}
+
 Result<void> FolderBucket::check_anchor(const std::string& name) const {
-  if (name.starts_with(anchor_)) return {};
+  if (name.starts_with(anchor_))
+    return data_dir_.empty() ? Result<void>() : check_outside_data_dir();
   const fs::path own = root_ / anchor_ / name.substr(0, name.find('/'));
   if (access(own.c_str(), F_OK) == 0) return {};
   return folder_error(own);

@@ -15,8 +15,10 @@ class FolderBucket : public BlockingBucket {
  public:
   // `root` is absolute, without a slash at its end. The first put creates it, but not its parent.
   // `anchor` is a folder in it. Any other name A/B can be written only while that has a file A.
-  explicit FolderBucket(std::filesystem::path root, std::string_view anchor = "")
-      : root_(std::move(root)), anchor_(anchor) {}
+  // No such file is written if the root is within `data_dir`.
+  explicit FolderBucket(std::filesystem::path root, std::string_view anchor = "",
+                        std::filesystem::path data_dir = {})
+      : root_(std::move(root)), data_dir_(std::move(data_dir)), anchor_(anchor) {}
 
   Result<void> put(const std::string& name, std::string_view bytes, const Call& call) override;
   Result<std::string> get(const std::string& name, const Call& call) override;
@@ -25,6 +27,7 @@ class FolderBucket : public BlockingBucket {
 
  private:
   Result<void> check_parent() const;
+  Result<void> check_outside_data_dir() const;
   Result<void> check_anchor(const std::string& name) const;
   Result<void> make_folders(const std::filesystem::path& relative) const;
   Result<void> move_into_place(const std::filesystem::path& temporary,
@@ -33,7 +36,7 @@ class FolderBucket : public BlockingBucket {
   Result<void> walk(const std::string& folder, const std::string& prefix, const std::string& after,
                     const Call& call, Page& page) const;
 
-  const std::filesystem::path root_;
+  const std::filesystem::path root_, data_dir_;
   const std::string anchor_;
   std::atomic<Deadline> next_sweep_{};
 };

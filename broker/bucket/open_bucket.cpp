@@ -26,7 +26,7 @@ std::unexpected<Error> invalid_url_path() {
   return invalid_url("has '.', '..', '//' or a control character in its path: write a plain path");
 }
 
-Opened open_folder(const std::string& url, std::string_view rest) {
+Opened open_folder(const std::string& url, std::string_view rest, const std::string& data_dir) {
   if (rest.starts_with("///")) rest.remove_prefix(2);
   if (!rest.starts_with('/') || rest.starts_with("//"))
     return invalid_url("needs the absolute path of a folder, and no host: write file:/mnt/archive");
@@ -34,7 +34,8 @@ Opened open_folder(const std::string& url, std::string_view rest) {
   if (!encoded) return invalid_url("has a '%' without two hexadecimal digits: write it as %25");
   const std::string path = encoded->decode();
   if (!is_plain_path(std::string_view(path).substr(1))) return invalid_url_path();
-  return std::make_shared<PooledBucket>(url, std::make_shared<FolderBucket>(path, anchor_prefix));
+  return std::make_shared<PooledBucket>(
+      url, std::make_shared<FolderBucket>(path, anchor_prefix, data_dir));
 }
 
 Opened open_s3(const std::string& url, std::string_view rest, const config::S3Settings& s3) {
@@ -61,14 +62,15 @@ Opened open_s3(const std::string& url, std::string_view rest, const config::S3Se
 }  // namespace
 
 OpenBucket bucket_opener(const config::Settings& settings) {
-  return [s3 = settings.s3](const std::string& url) -> Opened {
+  return [s3 = settings.s3, data_dir = settings.data_dir](const std::string& url) -> Opened {
     constexpr std::string_view file_scheme = "file:", s3_scheme = "s3://";
     if (url.size() > max_url_bytes) return invalid_url("has more than 700 bytes: shorten it");
     if (url.find_first_of("?#") != url.npos)
       return invalid_url("must not contain '?' or '#': options belong in the s3.* settings");
     const std::string_view text =
         std::string_view(url).substr(0, url.size() - (url.ends_with('/') ? 1 : 0));
-    if (text.starts_with(file_scheme)) return open_folder(url, text.substr(file_scheme.size()));
+    if (text.starts_with(file_scheme))
+      return open_folder(url, text.substr(file_scheme.size()), data_dir);
     if (text.starts_with(s3_scheme)) return open_s3(url, text.substr(s3_scheme.size()), s3);
     return invalid_url("must have the form s3://BUCKET/PREFIX or file:/FOLDER");
   };

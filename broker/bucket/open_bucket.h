@@ -9,7 +9,8 @@ struct Settings;
 
 namespace warren::bucket {
 
-// Copies the s3.* settings, so `settings` need not outlive the result. Any thread may call it.
+// Copies the settings that it needs, so `settings` need not outlive the result. Any thread may call
+// it.
 OpenBucket bucket_opener(const config::Settings& settings);
 
 }  // namespace warren::bucket

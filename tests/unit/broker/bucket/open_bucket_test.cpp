@@ -36,6 +36,23 @@ TEST(OpenBucket, AClaimThatWasLeftOnTheLocalDiskAdmitsOnlyItsOwnTimeline) {
   EXPECT_FALSE(put(*bucket, "new/log/a"));
 }
 
+TEST(OpenBucket, AFolderInTheDataDirectoryCanBeReadButNotClaimed) {
+  const ScratchFolder scratch;
+  config::Settings settings;
+  settings.data_dir = scratch.path / "data";
+  std::filesystem::create_directory(settings.data_dir);
+  std::filesystem::create_directory_symlink(settings.data_dir, scratch.path / "link");
+  const auto open = [&](const char* folder) {
+    return bucket_opener(settings)("file:" + (scratch.path / folder).string()).value();
+  };
+  for (const char* folder : {"data", "data/archive", "link/archive"}) {
+    EXPECT_THAT(error_of(put(*open(folder), "timelines/a")).text, HasSubstr("data directory"));
+    EXPECT_TRUE(list(*open(folder)));
+  }
+  EXPECT_TRUE(std::filesystem::is_empty(settings.data_dir));
+  EXPECT_TRUE(put(*open("data-archive"), "timelines/a"));
+}
+
 TEST(OpenBucket, RefusesAUrlWithoutRepeatingIt) {
   const std::pair<std::string, const char*> cases[] = {
       {"s3://id:hush@bucket/a", "credentials"},
