@@ -47,6 +47,10 @@ class QueueReplica final : public raft_group::Replica {
   std::uint64_t stored_messages() const override {
     return state_->machine().live_entries().all_references();
   }
+  // A backup fetches the messages that it has listed, and some may be replaced by then.
+  bool defers_snapshots() const override {
+    return leader_ != nullptr && leader_->reconciler().are_transfers_held();
+  }
   raft_group::EntryReader reader() override;
 
   void lead(Term term, Stamp begin, BootTime now) override;

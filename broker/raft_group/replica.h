@@ -38,6 +38,9 @@ class Replica {
   virtual void for_each_named(EntryIndex /*after*/, const std::function<bool(EntryIndex)>&) const {}
   // How many messages the state lists. A snapshot's size is in proportion to it.
   virtual std::uint64_t stored_messages() const { return 0; }
+  // While this is true, a snapshot is written only if another replica or the disk needs one. The
+  // entries that the state names then stay readable, even after it has released them.
+  virtual bool defers_snapshots() const { return false; }
   virtual EntryReader reader() { return nullptr; }
 
   // Starts leading once the no-op of `term` is applied. `begin` is the group's current time.

@@ -138,8 +138,10 @@ bool Snapshots::is_due(BootTime now) const {
   if (replica_.state().applied().value <= last_.index.value) return false;
   const std::uint64_t due =
       std::min(std::max(4 * last_.bytes, config_.log_bytes_min), config_.log_bytes);
-  return wanted_ > last_.index || log_bytes_ - last_.log_bytes >= due ||
-         (last_.settled_since && now - last_.at >= config_.interval);
+  if (wanted_ > last_.index) return true;
+  const bool frees_log = log_bytes_ - last_.log_bytes >= due ||
+                         (last_.settled_since && now - last_.at >= config_.interval);
+  return frees_log && (!replica_.defers_snapshots() || store_.is_short_of_space());
 }
 
 void Snapshots::write(const raft::Configuration& members, bool all_parts, BootTime now) {

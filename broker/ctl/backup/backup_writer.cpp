@@ -67,7 +67,8 @@ Checked<> BackupWriter::write_definitions(const Reply& definitions) {
       if (const auto id = json_util::count_at(row, "queue_id"))
         defined_[*id] = {describe_saved(section, row),
                          json_util::count_at(row, "group").value_or(0),
-                         json_util::text_at(row, "type") == "stream", section == "exchanges"};
+                         json_util::text_at(row, "type") == "stream", section == "exchanges",
+                         section == "vhosts"};
   auto file = folder_.write("definitions.json", definitions.bytes);
   if (!file) return std::unexpected(file.error());
   definitions_ = *std::move(file);
@@ -114,7 +115,7 @@ Checked<> BackupWriter::write_index(GroupCopier& group, std::string_view kind,
   auto writer = folder_.begin_file();
   if (!writer) return std::unexpected(writer.error());
   std::set<std::uint32_t> files;
-  std::map<std::uint64_t, std::uint64_t> unreadable;  // messages by queue id
+  std::map<std::uint64_t, std::uint64_t> unreadable, replaced;  // messages by queue id
   LateArrivals late(paused_at);
   const Checked<> done =
       group.listing().for_each_record([&](queue::IndexRecord record) -> Checked<> {
@@ -123,11 +124,15 @@ Checked<> BackupWriter::write_index(GroupCopier& group, std::string_view kind,
         const bool is_route = record.kind == queue::IndexRecord::Kind::dead_letter_route;
         if (is_route) define_deleted_queue(record, number);
         if (is_route || !defined_.contains(record.queue.value)) return {};
-        if (defined_.at(record.queue.value).is_stream && late.excludes(record)) return {};
+        const Defined& defined = defined_.at(record.queue.value);
+        if (defined.is_stream && late.excludes(record)) return {};
         const auto presence = presence_of(record, group, files);
         if (!presence) return std::unexpected(presence.error());
         if (*presence == Presence::unreadable && record.row_kind == stream_log::RowKind::records)
           unreadable[record.queue.value] += record.messages();
+        // The only streams in an index of queues are compacted ones.
+        const bool has_keys = defined.is_retained_store || (defined.is_stream && kind == "queues");
+        if (*presence == Presence::deleted && has_keys) ++replaced[record.queue.value];
         if (*presence != Presence::stored) return {};
         messages_ += record.messages();
         if (record.records > 1) format_ = std::max(format_, Folder::batch_format);
@@ -141,6 +146,10 @@ Checked<> BackupWriter::write_index(GroupCopier& group, std::string_view kind,
     omissions_.push_back(
         {id, fmt::format("{} message{} of {}, damaged on all available replicas", count,
                          count == 1 ? "" : "s", defined_.at(id).description)});
+  for (const auto& [id, count] : replaced)
+    omissions_.push_back(
+        {id, fmt::format("{} message{} of {}, replaced or deleted while the backup was running",
+                         count, count == 1 ? "" : "s", defined_.at(id).description)});
   if (!done || writer->size() == 0) return done;
   auto file = Folder::end_file(*writer, fmt::format("{}-{}.index", group.reader().name(), kind));
   if (!file) return std::unexpected(file.error());

@@ -25,7 +25,8 @@ class BackupWriter {
   Checked<> write_definitions(const Reply& definitions);
   // Writes the group's listing. It leaves out the queues that the definitions lack, and the
   // messages that were deleted before they could be copied. An unreadable message becomes an
-  // omission. `paused_at` is an entry that the group had applied while transfers were paused.
+  // omission, and so does a deleted one that may have been replaced by a message with its key.
+  // `paused_at` is an entry that the group had applied while transfers were paused.
   Checked<> write_index(GroupCopier& group, std::string_view kind, EntryIndex paused_at);
   // Records that the group could not be read. `has_queues`: only its streams are affected.
   void omit_group(const std::string& name, const std::string& reason, bool has_queues);
@@ -40,7 +41,7 @@ class BackupWriter {
   struct Defined {
     std::string description;
     std::uint64_t group = 0;
-    bool is_stream = false, is_history = false;
+    bool is_stream = false, is_history = false, is_retained_store = false;
   };
   enum class Presence : std::uint8_t { stored, deleted, unreadable };
 

@@ -30,6 +30,7 @@ struct LargeReplica final : Replica {
   Result<void> apply(const raft::Entry&) override { return {}; }
   bool on_applied(BootTime, IndexRanges&) override { return false; }
   std::uint64_t stored_messages() const override { return 1'000'000; }
+  bool defers_snapshots() const override { return defers; }
   void lead(Term, Stamp, BootTime) override {}
   bool leads() const override { return true; }
   void end(NodeId) override {}
@@ -39,6 +40,7 @@ struct LargeReplica final : Replica {
   BootTime next_deadline() const override { return never; }
 
   CountingState counting;
+  bool defers = false;
 };
 
 struct CompactedStore final : GroupStore, raft::LogStore {
@@ -100,6 +102,24 @@ class IdleGroupTest : public testing::Test {
   BootTime now{};
   Snapshots snapshots{raft::GroupId(1), config, store, replica, [this] { return readers(); }, now};
 };
+
+TEST_F(IdleGroupTest, ADeferredSnapshotIsWrittenOnceItIsAllowedOrNeeded) {
+  const auto is_written_after = [this](const std::function<void()>& change) {
+    replica.defers = true;
+    const raft::Index index = snapshots.index().next();
+    replica.counting.apply(index);
+    snapshots.on_entry({raft::Term(1), index, raft::EntryKind::no_op, nullptr});
+    snapshots.on_settled();
+    idle_for(60);
+    EXPECT_LT(snapshots.index(), index);
+    change();
+    idle_for(1);
+    return snapshots.index() == index;
+  };
+  EXPECT_TRUE(is_written_after([this] { replica.defers = false; }));
+  EXPECT_TRUE(is_written_after([this] { snapshots.provide(snapshots.index().next()); }));
+  EXPECT_TRUE(is_written_after([this] { store.is_short = true; }));
+}
 
 TEST_F(IdleGroupTest, ReleasesItsLogWhenTheFollowerHasReturned) {
   EXPECT_EQ(store.deleted_through, raft::Index(10));
