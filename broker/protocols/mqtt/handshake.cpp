@@ -24,6 +24,8 @@ constexpr std::size_t longest_client_id = 1024;
 // A connection keeps the properties of its CONNECT for as long as it lasts.
 constexpr std::size_t listed_property_bytes = 4096;
 constexpr Milliseconds lease_retry_delay{250};
+// A client may give up on a CONNECT after this long, and a node that is cut off does not see that.
+constexpr Milliseconds client_patience{5'000};
 
 metrics::Protocol metrics_protocol(Version version) {
   if (version == Version::v5) return metrics::Protocol::mqtt50;
@@ -169,6 +171,11 @@ void Handshake::authorize_will() {
     will_permission_ = std::make_unique<WillPermission>(context_, pending_->will_routing_key);
     will_permission_->add_owner(pending_->session.will);
   }
+  // The time of the login does not count, or a slow back end would refuse every clean start.
+  runtime::Scheduler& reactor = context_.client.context().reactor();
+  pending_->session.may_have_left = [this, &reactor, began = reactor.now()] {
+    return reactor.now() - began > client_patience || stream_.peer_has_closed();
+  };
   read_session();
 }
 

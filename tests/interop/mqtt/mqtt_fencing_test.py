@@ -3,6 +3,7 @@
 import contextlib
 import os
 import signal
+import socket
 import time
 
 import pytest
@@ -11,7 +12,8 @@ from warren_cluster import freeze
 
 PERSISTENT = {"clean": False, "session_expiry": 60}
 LEASE_SECONDS = 2.5
-UNSPECIFIED_ERROR = 0x80
+UNSPECIFIED_ERROR, SERVER_UNAVAILABLE = 0x80, 0x88
+CLIENT_PATIENCE_SECONDS = 5
 
 
 @contextlib.contextmanager
@@ -65,6 +67,46 @@ def test_what_waits_in_a_frozen_nodes_sockets_changes_nothing(cluster, peer, nam
                                           "cleared": b"new"}
     assert new.publish(f"{name}-late", b"unrouted") == 0x10
     assert new.publish(f"{name}-kept", b"routed") == 0
+
+
+def leave_a_session_with_a_message(peer, name):
+    device = peer(name, 2, **PERSISTENT)
+    device.subscribe(name)
+    device.disconnect()
+    assert peer().publish(name, b"kept") == 0
+
+
+def assert_the_session_is_kept(peer, name):
+    device = peer(name, 2, **PERSISTENT)
+    assert device.connack.session_present
+    assert device.receive().payload == b"kept"
+
+
+@pytest.mark.parametrize("options", [{"session_expiry": 60}, {"clean": False}])
+def test_an_abandoned_connect_does_not_end_a_later_session(cluster, peer, name, options):
+    with frozen_node_3(cluster):
+        abandoned = peer(node=3, raw=True)
+        abandoned.send(abandoned.connect_packet(name, **options))
+        abandoned.socket.shutdown(socket.SHUT_WR)
+        leave_a_session_with_a_message(peer, name)
+    abandoned.wait_closed()
+    assert_the_session_is_kept(peer, name)
+
+
+@pytest.mark.slow
+def test_a_clean_start_that_has_waited_for_a_quorum_is_refused(cluster, peer, name):
+    """Its node cannot know whether the client has given up, and has made that session."""
+    leave_a_session_with_a_message(peer, name)
+    delayed = peer(node=3, raw=True)
+    with contextlib.ExitStack() as stack:
+        for node in cluster.status()[:2]:
+            freeze(node["pid"])
+            stack.callback(os.kill, node["pid"], signal.SIGCONT)
+        delayed.send(delayed.connect_packet(name))
+        time.sleep(CLIENT_PATIENCE_SECONDS + 2)
+    assert delayed.expect(CONNACK).reason == SERVER_UNAVAILABLE
+    cluster.wait_for_leaders(2)
+    assert_the_session_is_kept(peer, name)
 
 
 def test_many_clients_leave_a_frozen_node_together(cluster, peer, name):

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/catalog/level_6.h"
 #include "broker/protocols/mqtt/session/imported_session.h"
 #include "broker/protocols/mqtt/session/mqtt_queues.h"
+#include "broker/protocols/mqtt/state/fence_payloads.h"
 #include "broker/protocols/mqtt/state/inventory_payloads.h"
 #include "broker/protocols/mqtt/state/packet_id_query.h"
 
@@ -35,11 +37,13 @@ SessionOpener::SessionOpener(const MqttPorts& ports, RecordCommands& commands,
       deadline_(ports.reactor),
       retry_(ports.reactor) {}
 
-void SessionOpener::start(MqttOperation connect, std::string exchange) {
+void SessionOpener::start(MqttOperation connect, std::string exchange,
+                          std::function<bool()> may_have_left) {
   deadline_.start(session_open_timeout,
                   [this] { finish(fail(ReplyCode::internal_error, timeout_reason())); });
   connect_ = std::move(connect);
   exchange_ = std::move(exchange);
+  may_have_left_ = std::move(may_have_left);
   if (ports_.groups.writable(record_.group)) return send_connect();
   ports_.groups.when_writable(record_.group, guard_.guard([this] { send_connect(); }));
 }
@@ -57,7 +61,28 @@ void SessionOpener::send_connect() {
     commands_.send_to_part(
         record_.group, mqtt_read_inventory_command(record_.key),
         guard_.guard([this](queue::Outcome outcome) { recorded_checksum_ = outcome.value; }));
-  send(std::exchange(connect_, {}));
+  const bool ends_session = connect_.clean_start || connect_.expiry_s == 0u;
+  if (!ends_session || !definitions.catalog()->allows(catalog::level_6))
+    return send(std::exchange(connect_, {}));
+  sent_at_ = ports_.reactor.now();
+  commands_.send_to_part(
+      record_.group, mqtt_guarded_connect_command(connect_),
+      guard_.guard([this](queue::Outcome outcome) { on_guarded_connect(outcome); }));
+}
+
+// If the client still waits, it cannot have made the session that the group reports. The repeated
+// connect ends only that one, however late it is applied.
+void SessionOpener::on_guarded_connect(queue::Outcome outcome) {
+  if (outcome.code != queue::OutcomeCode::in_use) {
+    connect_ = {};
+    return on_status(outcome);
+  }
+  if (may_have_left_ && may_have_left_())
+    return finish(fail(ReplyCode::internal_error,
+                       "the existing MQTT session is kept, because the client may have made it "
+                       "while this CONNECT was delayed: connect again"));
+  connect_.epoch = MqttEpoch(outcome.value);
+  send_connect();
 }
 
 void SessionOpener::send(const MqttOperation& operation) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,10 +28,12 @@ class SessionOpener {
   SessionOpener(const MqttPorts& ports, RecordCommands& commands, RecordAddress& record,
                 Done<Opened> done);
 
-  void start(MqttOperation connect, std::string exchange);
+  // See MqttSession::Open.
+  void start(MqttOperation connect, std::string exchange, std::function<bool()> may_have_left);
 
  private:
   void send_connect();
+  void on_guarded_connect(queue::Outcome outcome);
   void send(const MqttOperation& operation);
   void on_status(queue::Outcome outcome);
   void advance();
@@ -45,8 +48,9 @@ class SessionOpener {
   RecordCommands& commands_;
   RecordAddress& record_;
   Done<Opened> done_;
-  MqttOperation connect_;  // until it is sent
+  MqttOperation connect_;  // until it is sent for the last time
   std::string exchange_;
+  std::function<bool()> may_have_left_;
   MqttStatus status_;
   std::optional<std::uint64_t> recorded_checksum_;  // of the inventory, until that is checked
   bool had_record_ = false, has_lost_parts_ = false, are_replaced_fenced_ = false;

@@ -1,11 +1,12 @@
 // A command or a query starts with its kind (u8). Numbers are varints, and a list of connections
 // extends to the end of the payload.
 //
-//   leave       an MqttOperation (mqtt_encoding.h)
-//   fence       catalog index, connections
-//   lift        connections
-//   replaced    group, session key, epoch; the answer has the record's id and connections
-//   restore     the present in the saved group's time, a record (mqtt_encoding.h)
+//   leave            an MqttOperation (mqtt_encoding.h)
+//   guarded_connect  an MqttOperation
+//   fence            catalog index, connections
+//   lift             connections
+//   replaced         group, session key, epoch; the answer has the record's id and connections
+//   restore          the present in the saved group's time, a record (mqtt_encoding.h)
 #include "broker/protocols/mqtt/state/fence_payloads.h"
 
 #include <cstdint>
@@ -41,6 +42,12 @@ std::string mqtt_leave_command(const MqttOperation& disconnect) {
   return out.take();
 }
 
+std::string mqtt_guarded_connect_command(const MqttOperation& connect) {
+  ByteWriter out = begin_mqtt_payload(MqttPayload::guarded_connect);
+  out.raw(encode_mqtt_operation(connect));
+  return out.take();
+}
+
 std::string mqtt_fence_command(std::span<const queue::ConnectionId> connections,
                                CatalogIndex seen_at) {
   ByteWriter out = begin_mqtt_payload(MqttPayload::fence);
@@ -73,6 +80,16 @@ queue::Outcome apply_mqtt_command(MqttSessionTable& table, SessionId sender,
       return malformed;
     table.leave(sender, operation, now, changes);
     return {};
+  }
+  if (kind == MqttPayload::guarded_connect) {
+    MqttOperation operation;
+    if (!decode_mqtt_operation(in.rest(), operation) || operation.action != MqttAction::connect)
+      return malformed;
+    const MqttSessionRecord* record = table.find(operation.key);
+    if (record != nullptr && record->expiry_s > 0 && !record->has_ended(now) &&
+        record->epoch != operation.epoch)
+      return {queue::OutcomeCode::in_use, record->epoch.value};
+    return table.apply(sender, operation, now, changes);
   }
   if (kind == MqttPayload::restore) {
     const queue::TimeShift shift{Stamp(in.varint()), now};

@@ -1,5 +1,5 @@
 // The commands and the query for mqtt_part_id, which fence replaced connections and restore
-// sessions: their payloads, and what they do. All need feature level 4. Pure.
+// sessions: their payloads, and what they do. They need at least feature level 4. Pure.
 // docs/internals/decisions/0028-mqtt-sessions.md.
 #pragma once
 
@@ -23,6 +23,10 @@ struct MqttSessionRecord;
 // For a session's group: like `disconnect`, but the connection counts as replaced until a
 // `disconnect` follows.
 std::string mqtt_leave_command(const MqttOperation& disconnect);
+// For a session's group, from feature level 6: like `connect`, unless a persistent session exists
+// whose epoch is not `connect.epoch`. Nothing then changes, and the outcome is `in_use` with that
+// session's epoch.
+std::string mqtt_guarded_connect_command(const MqttOperation& connect);
 // For the group of a retained store: see RetainedFences.
 std::string mqtt_fence_command(std::span<const queue::ConnectionId> connections,
                                CatalogIndex seen_at);

@@ -76,7 +76,7 @@ enum class MqttAction : std::uint8_t {
 struct MqttOperation {
   MqttAction action = MqttAction::check;
   MqttSessionKey key{};
-  MqttEpoch epoch{};  // not for connect, disconnect and drop_vhost
+  MqttEpoch epoch{};  // not for an unguarded connect, disconnect and drop_vhost
   // connect and disconnect
   std::uint64_t owner_key = 0;
   std::optional<std::uint32_t> expiry_s{};  // none: 0 for a connect, unchanged for a disconnect

@@ -1,4 +1,4 @@
-// The first byte of MQTT's commands and queries of feature level 4. Pure: any thread.
+// The first byte of MQTT's commands and queries from feature level 4 on. Pure: any thread.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +15,7 @@ enum class MqttPayload : std::uint8_t {
   lift = 2,
   replaced = 3,
   restore = 4,
+  guarded_connect = 5,  // feature level 6
   // inventory_payloads.h
   read_inventory = 16,
   set_inventory = 17,

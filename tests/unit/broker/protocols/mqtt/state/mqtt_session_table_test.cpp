@@ -1,5 +1,6 @@
 #include "broker/protocols/mqtt/state/mqtt_session_table.h"
 
+#include "broker/protocols/mqtt/state/fence_payloads.h"
 #include "tests/unit/broker/queue/fixture.h"
 
 namespace warren::mqtt {
@@ -59,6 +60,32 @@ class MqttSessions : public testing::Test {
   Effects effects;
   queue_group::PartChanges changes;
 };
+
+TEST_F(MqttSessions, AGuardedConnectEndsOnlyThePersistentSessionThatItNames) {
+  const auto clean_start = [this](MqttEpoch named = {}) {
+    const MqttOperation operation{
+        .action = MqttAction::connect, .key = key, .epoch = named, .clean_start = true};
+    return apply_mqtt_command(table, session_a, mqtt_guarded_connect_command(operation), now,
+                              changes);
+  };
+  EXPECT_EQ(clean_start().code, OutcomeCode::ok);  // without a record
+  EXPECT_EQ(clean_start().code, OutcomeCode::ok);  // without an expiry
+  const MqttEpoch first = connect().epoch;
+  run(MqttAction::cleaned, first);
+  EXPECT_EQ(clean_start(), (Outcome{OutcomeCode::in_use, first.value}));
+  const MqttEpoch second = connect().epoch;
+  EXPECT_EQ(clean_start(first), (Outcome{OutcomeCode::in_use, second.value}));
+  EXPECT_EQ(status().epoch, second);
+  EXPECT_FALSE(status().must_discard);
+  EXPECT_EQ(clean_start(second).code, OutcomeCode::ok);
+  EXPECT_TRUE(status().must_discard);
+
+  connect();
+  run(MqttAction::disconnect);
+  EXPECT_EQ(clean_start().code, OutcomeCode::in_use);
+  now = now.next(60'000);
+  EXPECT_EQ(clean_start().code, OutcomeCode::ok);
+}
 
 TEST_F(MqttSessions, ATakeoverKeepsThePacketIdsAndFencesTheOldEpoch) {
   const MqttStatus old = connect();
