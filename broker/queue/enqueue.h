@@ -38,6 +38,7 @@ struct Enqueue {
   const ConnectionId* connection = nullptr;  // if it has a fencing token; see StreamIndex
   std::string_view batch;                    // an encoded stream_log::BatchHeader, or empty
   bool names_refusers = false;               // see refusal_bit()
+  bool is_committed = false;                 // by a transaction for which the leader has found room
 
   // A compacted stream stores a batch's records as single messages. The header of a named producer
   // precedes them in their session batch, without a body, so that they are deduplicated alike.

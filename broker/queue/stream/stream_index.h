@@ -46,6 +46,9 @@ class StreamIndex {
 
   // Finds a message's key in its native slice. Empty if it has none.
   virtual std::string_view key_of(std::string_view native) const = 0;
+  virtual bool contains(std::string_view key) const = 0;
+  // For this many new keys, with this total size.
+  virtual bool has_room_for(std::uint64_t keys, std::uint64_t bytes) const = 0;
   // Appends the message to the stream, or not, and drops those that it replaces. `size` is that of
   // the whole body.
   virtual IndexResult add(const Enqueue& command, std::uint32_t size, Effects& effects) = 0;
@@ -60,6 +63,7 @@ class StreamIndex {
   // The number of keys, which must be that of the stream's messages.
   virtual std::uint64_t size() const = 0;
   virtual std::uint64_t refusals() const = 0;  // because of max_keys; for metrics only
+  virtual void count_refusal() = 0;
   virtual std::size_t memory_bytes() const = 0;
 
   // --- Snapshots, as in queue_group::ReplicatedPart, whose key prefixes they use and which

@@ -69,6 +69,7 @@ void TransactionWork::add(const Enqueue& command, const Machine& machine) {
     const QueueRecord* record = machine.find(id);
     if (std::ranges::find(command.full, id) != command.full.end()) {
       publish.full.push_back(id);
+      if (record != nullptr && record->index) record->index->count_refusal();
       has_refused_publish |= !is_known_duplicate(record, command);
       continue;
     }
@@ -130,6 +131,7 @@ bool TransactionWork::publish(Machine& machine, BodyReferences& bodies, Stamp no
       command.queues = with_full;
       command.full = publish.full;
     }
+    command.is_committed = publish.full.empty();
     command.headers = &headers;
     command.preparation = publish.preparation;
     if (publish.restored) command.restored = &publish.restored;

@@ -120,6 +120,8 @@ bool Resolver::is_full(QueueId queue, const queue::Publish& publish, QueueEntry&
   if (settings == nullptr) return reconciler_.is_elsewhere(queue);
   if (publish.preparation.decides() && is_decision(publish.preparation, machine_.find(queue)))
     return false;
+  if (settings->stream && settings->stream->max_keys)
+    return before_transaction_ && is_index_full(queue, *settings->stream->max_keys, publish);
   if (settings->stream && settings->stream->cleans_keys) {
     if (!is_compacted_topic_full(queue, publish)) return false;
     const queue::QueueRecord* record = machine_.find(queue);
@@ -143,6 +145,25 @@ bool Resolver::is_full(QueueId queue, const queue::Publish& publish, QueueEntry&
   }
   if (publish.delay_ms == 0 && !publish.preparation && !settings->stream)
     ++enqueued_[{queue, queue::level_for(publish.priority, *settings)}];
+  return false;
+}
+
+// An index refuses a message when that is applied, which is too late for a transaction. An empty
+// body only deletes its key.
+bool Resolver::is_index_full(QueueId stream, std::uint64_t max_keys,
+                             const queue::Publish& publish) {
+  if (publish.restored || publish.content.body.size() + publish.upload_octets == 0) return false;
+  const queue::QueueRecord* record = machine_.find(stream);
+  const queue::Load coming = in_flight_.coming(stream);
+  std::string_view key;
+  if (record != nullptr && record->index) {
+    key = record->index->key_of(publish.content.native);
+    if (record->index->contains(key)) return false;
+    if (!record->index->has_room_for(coming.messages + 1, coming.octets + key.size())) return true;
+  } else if (coming.messages >= max_keys) {
+    return true;
+  }
+  in_flight_.add(stream, key.size());
   return false;
 }
 

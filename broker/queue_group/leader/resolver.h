@@ -33,6 +33,7 @@ class Resolver {
 
  private:
   bool is_full(QueueId queue, const queue::Publish& publish, QueueEntry& entry);
+  bool is_index_full(QueueId stream, std::uint64_t max_keys, const queue::Publish& publish);
   bool is_compacted_topic_full(QueueId stream, const queue::Publish& publish);
   std::optional<std::uint64_t> compacted_limit(QueueId stream);
   void on_step(const queue::TransactionStep& step, bool is_refused);

@@ -13,7 +13,7 @@ import timing
 from management import Management
 from metrics_page import scrape
 from mqtt_cluster import MqttCluster
-from mqtt_peer import DISCONNECT, PUBACK, Peer, packet
+from mqtt_peer import DISCONNECT, PUBACK, PUBREC, Peer, Will, packet
 from warren_cluster import HTTP_OFFSET, wait_until
 
 PROMETHEUS_OFFSET = HTTP_OFFSET + 20
@@ -26,8 +26,8 @@ class Vhost:
     cluster: MqttCluster
     peer: Callable[..., Peer]
 
-    def client(self, node: int = 1) -> Peer:
-        return self.peer(node=node, user=f"{self.name}:guest", password="guest")
+    def client(self, node: int = 1, **options: Any) -> Peer:
+        return self.peer(node=node, user=f"{self.name}:guest", password="guest", **options)
 
     def retain(self, messages: dict[str, bytes]) -> None:
         client = self.client()
@@ -117,6 +117,23 @@ def test_the_limit_refuses_new_topics_until_one_expires(vhost: Vhost) -> None:
     wait_until(lambda: metric("warren_mqtt_retained_messages") == 2
                and metric("warren_mqtt_retained_refused_total") > 0,
                timing.deadline(3), what="the metrics of node 1's replica")
+
+
+def test_the_limit_refuses_a_message_at_qos_2_but_holds_up_no_will(vhost: Vhost) -> None:
+    vhost.ctl("set_vhost_limits", '{"max-retained-messages": 2}')
+    vhost.retain({"kept": b"1"})
+    client = vhost.client()
+    topics = ["first", "second", "third"]
+    client.send(b"".join(client.publish_packet(one, b"2", 2, retain=True) for one in topics))
+    assert [client.expect(PUBREC).reason for _ in topics] == [0, 0x97, 0x97]
+    assert client.publish("kept", b"3", 2, retain=True) == 0
+    assert client.publish("absent", b"", 2, retain=True) == 0
+
+    subscriber = vhost.client()
+    subscriber.subscribe("will")
+    vhost.client(will=Will("will", b"4", 1, retain=True)).socket.close()
+    assert subscriber.receive().payload == b"4"
+    assert vhost.retained() == {"kept": b"3", "first": b"2"}
 
 
 def test_an_operator_lists_and_clears_them(vhost: Vhost, api: Management) -> None:

@@ -19,10 +19,10 @@ constexpr std::uint64_t average_topic_bytes = 128, spare_topic_bytes = 1u << 20;
 
 }  // namespace
 
-bool RetainedStore::has_room_for(std::string_view topic) const {
+bool RetainedStore::has_room_for(std::uint64_t topics, std::uint64_t bytes) const {
   const std::uint64_t limit = *record_.settings->stream->max_keys;
-  const std::uint64_t bytes = topics_.name_bytes() + topic.size();
-  return topics_.size() < limit &&
+  bytes += topics_.name_bytes();
+  return topics_.size() + topics <= limit &&
          (bytes <= spare_topic_bytes || (bytes - spare_topic_bytes) / average_topic_bytes < limit);
 }
 
@@ -52,7 +52,11 @@ queue::IndexResult RetainedStore::add(const queue::Enqueue& command, std::uint32
     drop(topics_.erase(topic), queue::Removal::compaction, effects);
     return IndexResult::deleted;
   }
-  if (command.restored == nullptr && !has_room_for(topic) && !topics_.contains(topic)) {
+  // Another message may have taken the room since the transaction was prepared. An open ledger
+  // proves feature level 6.
+  const bool is_admitted =
+      command.restored != nullptr || (command.is_committed && record_.ledger.is_open());
+  if (!is_admitted && !has_room_for(1, topic.size()) && !topics_.contains(topic)) {
     topics_.count_refusal();
     return IndexResult::refused;
   }

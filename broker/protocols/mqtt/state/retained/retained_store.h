@@ -25,8 +25,10 @@ class RetainedStore final : public queue::StreamIndex {
   bool restore(std::string_view bytes) { return parts_.restore(bytes, topics_); }
 
   std::string_view key_of(std::string_view native) const override;
+  bool contains(std::string_view topic) const override { return topics_.contains(topic); }
+  bool has_room_for(std::uint64_t topics, std::uint64_t bytes) const override;
   // An empty body deletes the topic. A message is refused if it is fenced, has no topic, or has a
-  // new one that exceeds the store's limit.
+  // new one that exceeds the store's limit. From feature level 6, a transaction may exceed that.
   queue::IndexResult add(const queue::Enqueue& command, std::uint32_t size,
                          queue::Effects& effects) override;
   std::size_t expire(Stamp now, std::size_t limit, queue::Effects& effects) override;
@@ -36,6 +38,7 @@ class RetainedStore final : public queue::StreamIndex {
   queue::IndexMatches search(const queue::IndexSearch& search) const override;
   std::uint64_t size() const override { return topics_.size(); }
   std::uint64_t refusals() const override { return topics_.refusals(); }
+  void count_refusal() override { topics_.count_refusal(); }
   std::size_t memory_bytes() const override { return topics_.memory_bytes(); }
 
   void snapshot(std::vector<StatePart>& parts) const override { parts_.add_all(topics_, parts); }
@@ -45,7 +48,6 @@ class RetainedStore final : public queue::StreamIndex {
   void add_deletions(std::vector<StatePart>& parts) const override { parts_.add_deletions(parts); }
 
  private:
-  bool has_room_for(std::string_view topic) const;
   void drop(std::optional<Ordinal> ordinal, queue::Removal reason, queue::Effects& effects);
 
   queue::QueueRecord& record_;

@@ -170,6 +170,26 @@ TEST(RetainedStore, APreparedTransactionKeepsItsTopicInASnapshot) {
   EXPECT_EQ(group.sizes().at("a"), 2u);
 }
 
+TEST(RetainedStore, FromLevel6APreparedTopicIsStoredAlthoughAnotherHasTakenItsRoom) {
+  using Action = queue::TransactionAction;
+  const auto step = [](Action action) -> queue::ClientCommand {
+    return queue::TransactionStep{{}, action, {{NodeId(1), Incarnation(1)}, 1, 1}, GroupId(2), 1};
+  };
+  for (const bool has_level_6 : {false, true}) {
+    RetainingGroup group(1);
+    if (has_level_6)
+      group.apply({.ledgers = {.openings = {{RetainingGroup::store_id, queue::VhostKey(1)}}}});
+    group.send({step(Action::begin), RetainingGroup::retained("a", 2), step(Action::prepare)});
+    group.retain("b", 1);
+    group.send({step(Action::commit)});
+    group.retain("c", 1);
+    group.snapshot();
+    ASSERT_TRUE(group.restart());
+    EXPECT_EQ(group.sizes().contains("a"), has_level_6);
+    EXPECT_FALSE(group.sizes().contains("c"));
+  }
+}
+
 TEST(RetainedStore, ScatteredUpdatesDoNotRewriteOtherTopics) {
   RetainingGroup group(UINT64_MAX, QueueParts::default_span);
   const auto publish_every = [&](int stride) {
