@@ -125,6 +125,7 @@ void Sessions::follow_catalog(GroupId group, QueueLink& link) const {
       link.session.enable_compression();
     return;
   }
+  link.session.rejecting().set_catalog(leaders_.catalog);
   // A local group ends with its node's incarnation, and so does the session with it.
   const Incarnation incarnation = incarnation_of(node_of_local(group));
   if (!incarnation || incarnation > link.host) {
@@ -157,7 +158,7 @@ void Sessions::record_held(GroupId group, QueueLink& link, BootTime now) {
                                 host, config_.session.held_bytes >> 20));
   note_ended_queues(std::move(refused),
                     fmt::format("they were held while node {} was unreachable, and were refused "
-                                "when it returned, as by a full queue with reject-publish",
+                                "when it returned, as after a new policy with reject-publish",
                                 host));
 }
 

@@ -86,6 +86,30 @@ std::uint32_t held_size_of(const queue::ClientCommand& command) {
   return static_cast<std::uint32_t>(bytes);
 }
 
+// All publishes of a transaction wait, because the answer to any of them lets its coordinator
+// continue.
+void await_rejecting_queues(std::span<const queue::ClientCommand> commands,
+                            std::span<UndecidedCommand> undecided, RejectingQueues& rejecting) {
+  using Action = queue::TransactionAction;
+  std::size_t begun = 0;
+  bool may_be_refused = false;  // a publish since `begun`
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    if (const auto* publish = std::get_if<queue::Publish>(&commands[i])) {
+      if (publish->preparation.decides() ||
+          std::ranges::none_of(publish->queues, [&](QueueId id) { return rejecting.contains(id); }))
+        continue;
+      may_be_refused = true;
+      undecided[i].awaits_host |= undecided[i].origin.tag >= first_confirmed_tag;
+    } else if (const auto* step = std::get_if<queue::TransactionStep>(&commands[i])) {
+      if (step->action == Action::prepare && may_be_refused && !step->skips_full)
+        for (UndecidedCommand& one : undecided.subspan(begun, i - begun))
+          one.awaits_host = true;
+      begun = i;
+      may_be_refused = false;
+    }
+  }
+}
+
 // A message is freed with the last of its queues.
 std::vector<QueueId> choose_queues_to_lose(std::span<const queue::ClientCommand> commands,
                                            std::span<const UndecidedCommand> undecided,

@@ -1,6 +1,6 @@
 // What SessionCommands must know about the commands that it holds for an unreachable host: their
-// memory, which of them to give up, and which the host has refused. Pure functions. Each list of
-// commands comes with their UndecidedCommands, in the same order.
+// memory, which of them must wait for the host, which to give up, and which the host has refused.
+// Pure functions. Each list of commands comes with their UndecidedCommands, in the same order.
 #pragma once
 
 #include <cstddef>
@@ -13,6 +13,7 @@
 #include "broker/queue/client_command.h"
 #include "broker/queue/transactions/transaction_id.h"
 #include "broker/queue_group/session/held_queues.h"
+#include "broker/queue_group/session/rejecting_queues.h"
 #include "broker/queue_group/session/undecided_commands.h"
 
 namespace warren::queue_group {
@@ -26,6 +27,11 @@ std::span<const QueueId> targets_of(const queue::ClientCommand& command);
 // Makes the command own its content, so that it does not keep other messages in memory.
 void detach_content(queue::ClientCommand& command);
 std::uint32_t held_size_of(const queue::ClientCommand& command);
+
+// Sets `awaits_host` where an answer would promise a client that a queue takes a message which it
+// may refuse. REQUIRES: the commands include each of their transactions from its begin step.
+void await_rejecting_queues(std::span<const queue::ClientCommand> commands,
+                            std::span<UndecidedCommand> undecided, RejectingQueues& rejecting);
 
 // The queues to give up in order to free `needed` bytes, beginning with those that take the most.
 // May free less.

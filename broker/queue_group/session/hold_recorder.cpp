@@ -8,8 +8,7 @@
 
 #include "broker/catalog/commands/metadata_commands.h"
 #include "broker/catalog/held_marks.h"
-#include "broker/catalog/policy/queue_settings.h"
-#include "broker/queue/settings.h"
+#include "broker/queue_group/session/rejecting_queues.h"
 
 namespace warren::queue_group {
 
@@ -23,10 +22,7 @@ constexpr Milliseconds hold_command_retry{2000};
 
 // A queue that is gone may have been deleted for an earlier refusal.
 bool may_reject(const catalog::Snapshot& catalog, QueueId queue) {
-  const catalog::QueueInfo* info = catalog.queue(queue);
-  if (info == nullptr) return true;
-  const queue::Settings settings = catalog::queue_settings(*info, *catalog.policies());
-  return settings.limits_length() && settings.overflow != queue::Overflow::drop_head;
+  return catalog.queue(queue) == nullptr || rejects_when_full(catalog, queue);
 }
 
 // If none of the queues rejects messages, a policy has changed, and any of them may have.

@@ -58,6 +58,8 @@ class QueueSession {
   // unreachable host are not confirmed until their queues are recorded.
   HeldQueues& held() { return commands_.held(); }
   bool has_delivered_held() const { return commands_.has_delivered_held(); }
+  // For a local group. Its owner passes each new catalog to this.
+  RejectingQueues& rejecting() { return commands_.rejecting(); }
   // For queues that were deleted while their host cannot say so.
   void cancel_consumers(const std::function<bool(QueueId)>& is_deleted) {
     consumers_.cancel_where(is_deleted);

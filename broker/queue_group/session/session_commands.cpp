@@ -373,6 +373,7 @@ void SessionCommands::hold_all() {
     const auto commands = commands_in_own_batch(payload, waiting.size());
     for (std::size_t i = 0; i < commands.size(); ++i)
       hold(commands[i], waiting[i]);
+    await_rejecting_queues(commands, waiting, rejecting_);
     for (UndecidedCommand& one : waiting) {
       one.needs_marks = static_cast<std::uint32_t>(held_.queues().size());
       one.is_content &= !commands.empty();
@@ -390,6 +391,7 @@ void SessionCommands::hold_unsent(std::size_t first) {
       publish->names_refusers |= publish->queues.size() > 1;
     hold(command, waiting[i]);
   }
+  await_rejecting_queues(std::span(unsent_).subspan(first), waiting, rejecting_);
   for (UndecidedCommand& one : waiting)
     one.needs_marks = static_cast<std::uint32_t>(held_.queues().size());
   held_through_ = submitted_;

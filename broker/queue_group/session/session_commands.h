@@ -16,6 +16,7 @@
 #include "broker/queue_group/session/host_watch.h"
 #include "broker/queue_group/session/open_prepares.h"
 #include "broker/queue_group/session/publisher_mix.h"
+#include "broker/queue_group/session/rejecting_queues.h"
 #include "broker/queue_group/session/session_config.h"
 #include "broker/queue_group/session/undecided_commands.h"
 
@@ -57,6 +58,7 @@ class SessionCommands {
 
   HeldQueues& held() { return held_; }
   const HeldQueues& held() const { return held_; }
+  RejectingQueues& rejecting() { return rejecting_; }
   bool has_delivered_held() const;  // the host has applied every command that was held
 
  private:
@@ -102,6 +104,7 @@ class SessionCommands {
   std::uint64_t submitted_ = 0, decided_ = 0;
   std::set<queue::UploadId> uploads_;  // have begun, and no publish references them yet
   HeldQueues held_;
+  RejectingQueues rejecting_;
   OpenPrepares prepares_;
   std::uint64_t held_bytes_ = 0;    // the sum of UndecidedCommand::held_bytes
   std::uint64_t held_through_ = 0;  // `submitted_` when the host was last unreachable

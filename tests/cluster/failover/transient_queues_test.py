@@ -4,11 +4,13 @@ import contextlib
 import shutil
 import signal
 
+import amqp10_peer
 import pika
 import pytest
 from fleet import SECRET, Fleet
 from management import Management
 from mqtt_peer import Peer, Will
+from proton import Message
 from remedies import following
 from timing import HANG_S
 from warren_cluster import HTTP_OFFSET, freeze, wait_until
@@ -147,14 +149,25 @@ def test_a_durable_queue_survives_what_has_ended_a_transient_one(nodes):
     assert publisher.queue_delete("replaced").method.message_count == 200
 
 
-def test_a_full_queue_that_refuses_a_held_message_ends(nodes):
+def test_a_full_queue_refuses_the_messages_of_an_outage_and_survives(nodes):
     holder, _, host = nodes
-    channel_on(host, "limited", **{"x-max-length": 1, "x-overflow": "reject-publish"})
+    consumer = channel_on(host, "limited", **{"x-max-length": 1, "x-overflow": "reject-publish"})
+    consumer.queue_declare("unlimited")
+    consumer.basic_publish("", "limited", b"kept")
+    client = amqp10_peer.Peer((holder.host, holder.port))
+    with client.socket:
+        client.open()
+        client.begin()
+        limited, unlimited = client.sender("/queues/limited"), client.sender("/queues/unlimited")
+        with frozen(host):
+            refused = limited.send(Message(body="refused"))
+            assert unlimited.publish(Message(body="held")).kind == "accepted"
+        assert client.outcome(refused).kind == "rejected"
     publisher = channel_on(holder)
-    with frozen(host):
-        for _ in range(2):
-            publisher.basic_publish("", "limited", b"")
-    wait_until(lambda: "limited" not in names(host), what="the deletion of the queue")
+    # The host answers a count only once it is reachable, and has applied the held messages.
+    assert publisher.queue_declare("limited", passive=True).method.message_count == 1
+    publisher.queue_declare("after-limited")  # follows any deletion that the holder has proposed
+    assert bodies(consumer, "limited", 1) == [b"kept"]
 
 
 def test_a_full_queue_survives_a_held_message_that_was_not_confirmed(nodes):

@@ -28,6 +28,10 @@ void TransientQueues::start() {
     step(client);
   }
   step(clients_.emplace_back(Client{.pause = Milliseconds(300), .forwards = true}));
+  for (const bool uses_transactions : {false, true})
+    step(clients_.emplace_back(Client{.pause = Milliseconds(300),
+                                      .uses_transactions = uses_transactions,
+                                      .limits_queues = true}));
 }
 
 void TransientQueues::step(Client& client) {
@@ -58,6 +62,9 @@ void TransientQueues::declare(Client& client) {
   command.vhost = "/";
   command.durable = !durable_;
   command.name = command.durable ? "beside-transient" : fmt::format("transient{}", ++last_name_);
+  if (client.limits_queues && !command.durable)
+    command.arguments = {{"x-max-length", "long", "10"},
+                         {"x-overflow", "longstr", "reject-publish"}};
   command.node = host.node;
   command.incarnation = host.incarnation;
   process.definitions(0).define(command, [this, &client, host, durable = command.durable](
@@ -75,7 +82,8 @@ void TransientQueues::publish(Client& client, const std::string& name) {
   const auto on_result = [this, &client, id = client.queue, size](service::PublishResult result) {
     if (!service::is_confirmed(result)) return;
     queues_[id].confirmed.insert(size);
-    if (client.forwards) check_stored(id, size);
+    if (client.forwards || (client.limits_queues && result == service::PublishResult::accepted))
+      check_stored(id, size);
   };
   if (!client.uses_transactions) return client.channel.publish(std::move(message), on_result);
   message.queues.push_back(client.channel.name_of(durable_));

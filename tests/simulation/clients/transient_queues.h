@@ -1,7 +1,8 @@
 // TransientQueues: clients that publish to transient queues from every node, also in transactions
 // with a durable queue. Nobody consumes, so a queue that still exists after the faults must have
-// every message that was confirmed. A client that forwards, like a shovel, must be confirmed only
-// what its queue already has. A message is identified by its size.
+// every message that was confirmed. Only a message that its queue already has may be confirmed to a
+// client that forwards, like a shovel, or by a queue with reject-publish. A message is identified
+// by its size.
 #pragma once
 
 #include <cstddef>
@@ -35,7 +36,9 @@ class TransientQueues {
   };
   struct Client {
     Milliseconds pause{};
-    bool uses_transactions = false, forwards = false, is_committing = false;
+    bool uses_transactions = false, forwards = false;
+    bool limits_queues = false;  // with reject-publish
+    bool is_committing = false;
     PublishingChannel channel;
     QueueId queue;
   };

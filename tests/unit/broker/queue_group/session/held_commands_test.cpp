@@ -48,8 +48,21 @@ class LostHostTest : public LocalGroupTest {
       return one.outcome.code == OutcomeCode::ok || one.outcome.code == OutcomeCode::queue_gone;
     }));
   }
-  QueueId declare_limited(const std::string& length) {
+  // The session does not know this limit, like that of a policy which is set after a confirm.
+  QueueId declare_limited_later(const std::string& length) {
     return declare({{"x-max-length", "long", length}, {"x-overflow", "longstr", "reject-publish"}});
+  }
+  QueueId declare_limited(const std::string& length) {
+    const QueueId limited = declare_limited_later(length);
+    client->rejecting().set_catalog(fixture.snapshot());
+    return limited;
+  }
+  void publish_confirmed(const std::vector<QueueId>& queues) {
+    Publish one;
+    one.origin.tag = first_confirmed_tag;
+    one.queues.assign(queues.begin(), queues.end());
+    client->submit({ClientCommand(one)}, now);
+    turn(*client);
   }
   // As a shovel does.
   void forward(QueueId to) {
@@ -343,9 +356,62 @@ TEST_F(LostHostTest, AForwardedMessageIsNackedIfItsQueueWasDeleted) {
   EXPECT_EQ(codes(), (std::vector{OutcomeCode::queue_gone, OutcomeCode::session_ended}));
 }
 
+TEST_F(LostHostTest, OnlyItsHostAnswersForAQueueThatMayBeFull) {
+  using enum OutcomeCode;
+  meet();
+  const QueueId limited = declare_limited("2");
+  publish_confirmed({limited});  // is in a batch when the host becomes unreachable
+  lose();
+  publish_confirmed({queue, limited});
+  publish_confirmed({limited});
+  publish_confirmed({queue});
+  EXPECT_EQ(codes(), (std::vector{ok, ok}));
+  come_back();
+  EXPECT_EQ(codes(), (std::vector{ok, ok, ok, ok, rejected}));
+  ASSERT_TRUE(exists(limited));
+  EXPECT_EQ(ready(limited), 2u);
+  EXPECT_EQ(marks(), 0u);
+}
+
+TEST_F(LostHostTest, AFullQueueMayRefuseAMessageThatHasTimedOut) {
+  meet();
+  const QueueId full = declare_limited("0");
+  lose();
+  publish_confirmed({full});
+  wait(*client, config.publish_timeout);
+  come_back();
+  EXPECT_EQ(codes(), (std::vector{OutcomeCode::ok, OutcomeCode::timed_out}));
+  EXPECT_TRUE(exists(full));
+}
+
+TEST_F(LostHostTest, TheHostsEndConfirmsAMessageForAQueueThatMayBeFull) {
+  meet();
+  const QueueId full = declare_limited("0");
+  lose();
+  publish_confirmed({full});
+  client->abandon(true);
+  turn(*client);
+  EXPECT_EQ(codes(), (std::vector{OutcomeCode::ok, OutcomeCode::queue_gone}));
+}
+
+TEST_F(LostHostTest, OnlyTheTransactionsWithAQueueThatMayBeFullWaitForTheHost) {
+  meet();
+  const QueueId full = declare_limited("0");
+  lose();
+  prepare(1, {queue, full, queue}, true);
+  EXPECT_EQ(front.outcomes.size(), 1u);
+  prepare(2, {queue}, true);
+  EXPECT_EQ(front.outcomes.size(), 2u);
+  commit(2);
+  come_back();
+  EXPECT_EQ(std::ranges::count(codes(), OutcomeCode::rejected), 1);
+  ASSERT_TRUE(exists(full) && exists(queue));
+  EXPECT_EQ(ready(queue), 2u);
+}
+
 TEST_F(LostHostTest, AQueueThatRefusesAHeldMessageIsDeleted) {
   meet();
-  const QueueId full = declare_limited("1"), roomy = declare_limited("9");
+  const QueueId full = declare_limited_later("1"), roomy = declare_limited_later("9");
   lose();
   Publish to_all;
   to_all.origin.tag = first_confirmed_tag;
@@ -365,6 +431,7 @@ TEST_F(LostHostTest, AQueueMayRefuseAHeldMessageThatNobodyWasPromised) {
   unconfirmed.origin.tag = first_confirmed_tag - 1;
   client->submit({unconfirmed, unconfirmed, naming(full, {}, 0)}, now);
   turn(*client);
+  EXPECT_EQ(confirmed(), 4u);
   come_back();
   EXPECT_TRUE(exists(full));
   EXPECT_EQ(ready(full), 1u);
@@ -382,6 +449,7 @@ TEST_F(LostHostTest, AFullQueueMayMissAHeldWill) {
   last.skips_full = last.skips_unreachable = true;
   client->submit_whole({TransactionStep(), will, last}, now);
   turn(*client);
+  EXPECT_EQ(confirmed(), 2u);
   commit(1);
   come_back();
   EXPECT_TRUE(exists(full));
@@ -505,7 +573,7 @@ TEST_F(LostHostTest, TransactionsContinueWithoutAQueueThatHasOverflowed) {
 
 TEST_F(LostHostTest, ARefusedTransactionDeletesAllItsQueues) {
   meet();
-  const QueueId full = declare_limited("0"), other = declare();
+  const QueueId full = declare_limited_later("0"), other = declare();
   lose();
   prepare(1, {full, other});
   commit(1);
