@@ -43,10 +43,12 @@ std::string moment_text(std::uint64_t ms) {
 }
 
 // A future time would select the newest moment. It is usually a local time that was typed with Z.
-Result<void> check_not_in_future(std::optional<std::uint64_t> until_ms) {
+Result<void> check_not_in_future(std::optional<std::uint64_t> until_ms,
+                                 const RestoreDirectory& directory) {
   constexpr std::uint64_t clock_tolerance_ms = 5000;
   const std::uint64_t now_ms = runtime::wall_ms_now();
-  if (until_ms.value_or(0) <= now_ms + clock_tolerance_ms) return {};
+  if (until_ms.value_or(0) <= now_ms + clock_tolerance_ms) return directory.check_not_refused();
+  directory.refuse();
   return fail(
       ReplyCode::precondition_failed,
       fmt::format("--until {} is in the future: it is now {} (UTC). Write a local time with "
@@ -84,7 +86,7 @@ class StoreRestore {
     if (!port) return std::unexpected(port.error());
     if (auto own = (*port)->probe(); !own || *own) return own;
     announce("looking for the moment in " + without_uri_secrets(order_.url));
-    return check_not_in_future(until_ms)
+    return check_not_in_future(until_ms, directory_)
         .and_then([&] { return source.find_moment(until_ms); })
         .and_then([&](const archive::Moment& moment) { return copy(source, moment); })
         .and_then([&] { return (*port)->probe(); });

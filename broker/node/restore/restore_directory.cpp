@@ -7,6 +7,8 @@
 
 #include <cerrno>
 #include <cstring>
+#include <fstream>
+#include <string>
 #include <system_error>
 #include <utility>
 
@@ -18,7 +20,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr char restoring_directory[] = "store.restoring";
+constexpr char restoring_directory[] = "store.restoring",
+               refused_restore_file[] = "restore-refused";
 
 // A store that cannot be read counts too. One that has a version above 1 has joined a cluster.
 bool has_node_data(const fs::path& data_dir) {
@@ -120,6 +123,22 @@ RestoreDirectory::~RestoreDirectory() {
   else if (std::error_code error; is_begun_)
     fs::remove_all(path_, error);
   ::close(lock_);
+}
+
+void RestoreDirectory::refuse() const {
+  std::ofstream(path_.parent_path() / refused_restore_file) << restore_ << '\n';
+}
+
+Result<void> RestoreDirectory::check_not_refused() const {
+  const fs::path file = path_.parent_path() / refused_restore_file;
+  std::string refused;
+  std::getline(std::ifstream(file), refused);
+  if (refused != restore_) return {};
+  return fail(
+      ReplyCode::precondition_failed,
+      fmt::format("the time of --until was in the future when it was first given. Check its "
+                  "time zone. If it is right, delete {}",
+                  file.string()));
 }
 
 // The record counts only beside a store with data, so it may come first.

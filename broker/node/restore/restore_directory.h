@@ -31,6 +31,9 @@ class RestoreDirectory {
 
   const std::filesystem::path& path() const { return path_; }
   void on_writing() { has_written_ = true; }
+  // Remembers that this request was refused, so that a service which restarts is refused again.
+  void refuse() const;
+  Result<void> check_not_refused() const;
   // Both record the request as completed. REQUIRES: the store in path() is closed.
   Result<void> finish();
   Result<void> skip();  // the node gets its data from a cluster instead

@@ -124,6 +124,19 @@ TEST_F(NodeRestore, AFutureTimeIsRefusedUnlessClocksMayDifferByThatMuch) {
   EXPECT_TRUE(restore(utc_time_text(now_ms + 5000)));
 }
 
+TEST_F(NodeRestore, ARefusedTimeStaysRefusedWhenItHasPassed) {
+  ASSERT_THAT(restore("2999-01-01T00:00:00Z"), fails_with("in the future"));
+  std::string refused;
+  std::getline(std::ifstream(data / "restore-refused"), refused);
+  ASSERT_TRUE(refused.contains("2999"));
+  std::ofstream(data / "restore-refused") << refused.replace(refused.find("2999"), 4, "1999");
+
+  EXPECT_THAT(restore("1999-01-01T00:00:00Z"), fails_with("when it was first given"));
+  EXPECT_TRUE(requests.empty());
+  std::filesystem::remove(data / "restore-refused");
+  EXPECT_TRUE(restore("1999-01-01T00:00:00Z"));
+}
+
 // The clock may have been set back since the restore.
 TEST_F(NodeRestore, ACompletedRestoreStartsEvenIfItsTimeIsInTheFuture) {
   {
