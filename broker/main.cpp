@@ -153,10 +153,13 @@ warren::Result<warren::config::Settings> restore(const warren::config::CommandLi
     report_failed_start(reason);
     std::_Exit(EXIT_FAILURE);
   };
+  const char* variable = std::getenv("WARREN_RESTORE_ARCHIVE");
+  const bool is_standing = settings.unattended_start || (variable != nullptr && *variable != '\0');
   auto restored = std::async(std::launch::async, [&] {
-    return warren::restore_node(settings,
-                                {line.restore_archive, line.restore_until, stopping, on_full_disk},
-                                warren::restore_source(settings, line.restore_archive));
+    return warren::restore_node(
+        settings,
+        {line.restore_archive, line.restore_until, stopping, on_full_disk, {}, is_standing},
+        warren::restore_source(settings, line.restore_archive));
   });
   while (restored.wait_for(look_every) != std::future_status::ready)
     if (stopping && restored.wait_for(restore_stop_patience) != std::future_status::ready) {

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <memory>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "broker/base/printable.h"
@@ -33,7 +34,7 @@ namespace warren {
 
 namespace {
 
-constexpr Milliseconds restore_progress_period{2000};
+constexpr Milliseconds restore_progress_period{2000}, silent_node_period{500};
 
 // The address of a node of the running cluster that has this node as a member, if there is one.
 using OwnCluster = std::optional<std::string>;
@@ -85,9 +86,11 @@ class StoreRestore {
     const auto port = RestorePort::open(settings_, *database_, *pool_);
     if (!port) return std::unexpected(port.error());
     if (auto own = (*port)->probe(); !own || *own) return own;
+    if (const auto valid = check_not_in_future(until_ms, directory_); !valid)
+      return std::unexpected(valid.error());
+    if (auto own = await_silent_nodes(**port); !own || *own) return own;
     announce("looking for the moment in " + without_uri_secrets(order_.url));
-    return check_not_in_future(until_ms, directory_)
-        .and_then([&] { return source.find_moment(until_ms); })
+    return source.find_moment(until_ms)
         .and_then([&](const archive::Moment& moment) { return copy(source, moment); })
         .and_then([&] { return (*port)->probe(); });
   }
@@ -107,6 +110,22 @@ class StoreRestore {
   }
 
  private:
+  // A member that has lost its disk would otherwise restore a second cluster while its own is down.
+  Result<OwnCluster> await_silent_nodes(RestorePort& port) const {
+    for (std::string named; order_.is_standing && !port.silent_node().empty();) {
+      if (order_.stopping) return fail(ReplyCode::connection_forced, "stopped before the restore");
+      if (named != port.silent_node())
+        announce(
+            fmt::format("waiting for {}, which may already have the restored cluster. Start "
+                        "it, or run warren-server once by hand, with --restore-archive and "
+                        "without WARREN_RESTORE_ARCHIVE",
+                        named = port.silent_node()));
+      std::this_thread::sleep_for(silent_node_period);
+      if (auto own = port.probe(); !own || *own) return own;
+    }
+    return std::nullopt;
+  }
+
   Result<void> open_store() {
     if (room_.free_bytes() < needs_.free_bytes)
       return fail(ReplyCode::resource_error, lack_of_space());

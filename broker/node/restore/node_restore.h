@@ -33,6 +33,8 @@ struct RestoreOrder {
   // must end the process.
   std::function<void(const std::string& reason)> on_full_disk;
   std::function<std::uint64_t()> free_bytes{};  // empty: those of the data directory's disk
+  // The order is a part of a service's configuration, so it may be left from an earlier restore.
+  bool is_standing = false;
 };
 
 // Returns the settings to start the Node with. They differ only if nothing was restored, because

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <future>
+#include <ranges>
 #include <set>
 #include <thread>
 #include <utility>
@@ -101,11 +102,15 @@ Result<std::unique_ptr<RestorePort>> RestorePort::open(config::Settings settings
 }
 
 Result<std::optional<std::string>> RestorePort::probe() {
+  silent_node_.clear();
   std::set<std::string> addresses;
   for (const cluster::ConfiguredNode& node : self_.configured)
     addresses.insert(node.address);
-  for (const std::string& seed : self_.seeds)
-    addresses.insert_range(runtime::addresses_behind(seed));
+  for (const std::string& seed : self_.seeds) {
+    const std::vector<std::string> found = runtime::addresses_behind(seed);
+    if (found.empty()) silent_node_ = seed;
+    addresses.insert_range(found);
+  }
   if (std::string caller = peers_->credentials().caller(); !caller.empty())
     addresses.insert(std::move(caller));
   std::vector<std::future<std::optional<proto::ProbeReply>>> pending;
@@ -116,8 +121,12 @@ Result<std::optional<std::string>> RestorePort::probe() {
                               [told](auto reply) { told->set_value(std::move(reply)); });
   }
   std::vector<proto::ProbeReply> replies;
-  for (auto& one : pending)
-    if (auto reply = one.get()) replies.push_back(*std::move(reply));
+  for (auto&& [address, one] : std::views::zip(addresses, pending)) {
+    if (auto reply = one.get())
+      replies.push_back(*std::move(reply));
+    else if (address != self_.self.address)
+      silent_node_ = address;
+  }
   return find_own_cluster(self_, replies);
 }
 

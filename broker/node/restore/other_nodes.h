@@ -38,6 +38,8 @@ class RestorePort {
   // Calls find_own_cluster() for the nodes that the settings name. It blocks for some seconds if
   // one of them is silent.
   Result<std::optional<std::string>> probe();
+  // One of those that have not answered the last probe; empty if all have.
+  const std::string& silent_node() const { return silent_node_; }
 
  private:
   RestorePort(config::Settings settings, DiskId disk);
@@ -46,6 +48,7 @@ class RestorePort {
   const cluster::MemberConfig self_;
   tls::CertificateWatch certificates_;
   std::unique_ptr<peers::Peers> peers_;
+  std::string silent_node_;
 };
 
 }  // namespace warren

@@ -232,6 +232,36 @@ def test_a_restore_never_replaces_data(fleet: Fleet, url: str) -> None:
     assert node.start().ready().bodies("q1") == "0123"
 
 
+def test_a_service_that_keeps_the_variable_restores_no_second_cluster(
+        fleet: Fleet, url: str) -> None:
+    source, one, two, three = fleet.nodes[:4]
+    source.start().ready().fill(1)
+    archiving.start(source, url)
+    source.kill()
+    one.within = ["env", f"WARREN_RESTORE_ARCHIVE={url}"]
+    founders = [f"cluster_formation.classic_config.nodes.{node.number} = {node.name}:"
+                f"{node.port + 20000}" for node in (one, two, three)]
+    one.start(*founders).says("which may already have the restored cluster")
+    for node in two, three:
+        node.start(*founders)
+    publish(one.ready(), "q1", "3")
+    one.at_rest(3)
+
+    for node in one, two, three:
+        node.kill()
+    one.wipe().starts_and_says("which may already have the restored cluster")
+    for node in two, three:
+        node.start()
+    # A member that is still loading its store makes the node refuse, and its service restarts it.
+    def has_joined() -> bool:
+        if one.process.poll() is not None:
+            one.start()
+        return "It joins that cluster again" in one.log()
+
+    wait_until(has_joined, what="the node to find its cluster")
+    assert one.ready().bodies("q1") == "0123" and len(archiving.RESTORED.findall(one.log())) == 1
+
+
 def test_a_time_before_the_archive_and_an_empty_folder_are_refused(fleet: Fleet, url: str) -> None:
     source, node = fleet.nodes[:2]
     assert "no archive" in refusal(archiving.begin_restore(node, url))
