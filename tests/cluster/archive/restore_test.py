@@ -1,6 +1,7 @@
 """What a restored copy has, what it may not do, and how it undoes a mistake in production."""
 
 import contextlib
+import datetime
 import pathlib
 import signal
 import time
@@ -195,6 +196,41 @@ def test_time_resumes_at_the_moment_also_on_nodes_that_join(
         lead(joining[0], name)
     restored.kill()
     check(joining[1].ready(), [b"old", b"new", b"newer"])
+
+
+def test_a_backup_keeps_its_timestamps_in_a_compacted_stream_of_a_restored_cluster(
+        fleet: Fleet, url: str, tmp_path: pathlib.Path) -> None:
+    def send(channel: Any, key: str) -> None:
+        channel.confirm_delivery()
+        channel.basic_publish("", "keyed", key, pika.BasicProperties(headers={"key": key}))
+
+    def first_since(hours: int) -> Any:
+        with restored.connect() as connection:
+            channel = connection.channel()
+            channel.basic_qos(prefetch_count=1)
+            return next(channel.consume("keyed", inactivity_timeout=timing.HANG_S, arguments={
+                "x-stream-offset": sent + datetime.timedelta(hours=hours)}))[2]
+
+    source, restored = fleet.nodes[:2]
+    archiving.start(source.start().ready(), url)
+    with source.connect() as connection:
+        channel = connection.channel()
+        channel.queue_declare("keyed", durable=True,
+                              arguments={"x-queue-type": "stream", "x-compaction-key": "key"})
+        send(channel, "old")
+        sent = datetime.datetime.now(datetime.UTC)
+        source.ctl("backup", tmp_path / "saved")
+        channel.queue_delete("keyed")
+    await_moment(source)
+    source.kill()
+    clocks = WrongClocks(tmp_path)
+    clocks.set(24 * 3600)
+    restored.within = ["env", f"LD_PRELOAD={clocks.library}"]
+    restore(restored, url)
+    restored.ctl("restore", "--queue", "keyed", tmp_path / "saved")
+    with restored.connect() as connection:
+        send(connection.channel(), "new")
+    assert (first_since(-1), first_since(1)) == (b"old", b"new")
 
 
 def test_an_interrupted_restore_serves_nobody_and_can_be_repeated(fleet: Fleet, url: str) -> None:

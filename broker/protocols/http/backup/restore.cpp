@@ -21,6 +21,7 @@
 #include "broker/catalog/levels.h"
 #include "broker/catalog/policy/cache_size.h"
 #include "broker/catalog/policy/queue_settings.h"
+#include "broker/catalog/restored_cluster.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/backup/backup.h"
@@ -267,6 +268,7 @@ std::string failed_target_refusal(const catalog::Snapshot& catalog,
 void limit_ages(RestoreWork& work, const catalog::Snapshot& catalog) {
   QueueId id;
   std::optional<queue::Retention> retention;
+  const Standstills standstills = catalog::standstills(catalog);
   for (auto& [group, command] : work.commands) {
     auto* const publish = std::get_if<queue::Publish>(&command);
     if (publish == nullptr || publish->restored.as != queue::RestoredAs::in_stream ||
@@ -277,6 +279,10 @@ void limit_ages(RestoreWork& work, const catalog::Snapshot& catalog) {
       retention = catalog::queue_settings(*catalog.queue(id), *catalog.policies()).stream;
     }
     std::uint64_t& age_ms = publish->restored.duration_ms;
+    // A stream without a log stores only the group's time, which omits the standstills.
+    if (retention && (!retention->compaction_key.empty() || retention->max_messages))
+      age_ms = standstills.to_group(Stamp(work.now)).value -
+               standstills.to_group(Stamp(work.now - age_ms)).value;
     if (retention && retention->may_become_empty)
       age_ms = std::min(age_ms, retention->max_age_ms.value_or(age_ms));
   }
