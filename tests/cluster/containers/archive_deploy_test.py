@@ -116,11 +116,14 @@ def test_warrenctl_accepts_the_commands_of_the_job(render, tmp_path, values):  #
 
 
 def test_the_job_never_restarts_a_halted_archive(render, tmp_path, node):  # noqa: F811
-    def job(code=0, **values):
+    def begin_job(**values):
         objects = render({"archive": {"url": url, "interval": "100ms"} | values})
         [container] = archive_job(objects)["spec"]["template"]["spec"]["containers"]
-        process = run(container, tools.BUILD / "broker",
-                      {"WARREN_NODE": f"{node.host}:{node.port + archiving.HTTP_OFFSET}"})
+        return run(container, tools.BUILD / "broker",
+                   {"WARREN_NODE": f"{node.host}:{node.port + archiving.HTTP_OFFSET}"})
+
+    def job(code=0, **values):
+        process = begin_job(**values)
         output, _ = process.communicate(timeout=timing.HANG_S)
         assert process.returncode == code, output
         return output
@@ -132,8 +135,13 @@ def test_the_job_never_restarts_a_halted_archive(render, tmp_path, node):  # noq
     archiving.await_moment(node)
     node.snapshot().fill(1)
     archiving.await_moment(node)
-    node.restore().start().ready()
-    archiving.await_status(node, lambda found: found["state"] == "halted")
+    node.restore()
+    away = (tmp_path / "archive").rename(tmp_path / "away")
+    node.start().ready()
+    early = begin_job(keep="2d")
+    assert any("Waiting until the cluster has read" in line for line in early.stdout)
+    away.rename(tmp_path / "archive")
+    assert "it is halted" in early.stdout.read() and early.wait() == 1
     for values in {}, {"keep": "1d"}:
         assert "it is halted" in job(1, **values)
     assert archiving.status(node)["state"] == "halted"
