@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import socket
 import subprocess
@@ -147,6 +148,14 @@ def test_the_job_never_restarts_a_halted_archive(render, tmp_path, node):  # noq
     assert archiving.status(node)["state"] == "halted"
     archiving.start(node, url)
     assert "needs no change" in job()
+
+
+def test_an_alert_misses_the_metrics_of_a_configured_archive():
+    monitoring = {"serviceMonitor": {"enabled": True}, "prometheusRule": {"enabled": True}}
+    assert "WarrenArchiveOff" not in helm(monitoring, "template").stdout
+    text = helm(monitoring | ARCHIVE, "template").stdout
+    [job] = re.findall(r"replacement: (warren/\S+)", text)
+    assert f'expr: absent(warren_archive_state{{job="{job}"}})' in text
 
 
 def test_the_job_may_reach_the_first_pod(render):  # noqa: F811

@@ -13,4 +13,15 @@ metadata:
 spec:
   groups:
     {{- toYaml $groups | nindent 4 }}
+    {{- if include "warren.archiveUrl" . }}
+    - name: warren-configured-archive
+      rules:
+        - alert: WarrenArchiveOff
+          expr: absent(warren_archive_state{job="warren/{{ .Release.Namespace }}/{{ include "warren.name" . }}"})
+          for: 30m
+          labels: {severity: warning}
+          annotations:
+            summary: The release has an archive.url, but nothing is archived. Read the log of its archive Job.
+            runbook_url: docs/operate/archive-helm.md#start-the-archive
+    {{- end }}
 {{- end }}
