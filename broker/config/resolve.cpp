@@ -216,6 +216,20 @@ void share_cluster_port(Entries& entries) {
       entry.value += ":" + port->value;
 }
 
+// A mistake in the list must not open guest, whose password is well known. In advanced.config the
+// list keeps RabbitMQ's meaning.
+void keep_guest_local(Entry& entry, Report& report) {
+  if (entry.origin == Origin::erlang || lower(entry.value) == "none" ||
+      std::ranges::contains(words(entry.value), "guest"))
+    return;
+  notice(entry,
+         fmt::format("guest is added to the list '{}'. To let guest connect from any host, write "
+                     "none, or loopback_users.guest = false after the list",
+                     entry.value),
+         report);
+  entry.value += ",guest";
+}
+
 // Returns false if the entry is refused.
 bool reword(Entry& entry, const Setting& setting, Report& report) {
   for (const auto& [key_end, word, meaning] : synonyms)
@@ -241,6 +255,7 @@ bool reword(Entry& entry, const Setting& setting, Report& report) {
         "loopback_users is a string, so it would restrict no user: write the list without quotes");
     return false;
   }
+  if (entry.key == "loopback_users") keep_guest_local(entry, report);
   if (const auto bound = is_rabbitmqs(entry) ? nearest_bound(setting, entry.value) : std::nullopt) {
     notice(entry,
            fmt::format("Warren uses {}, the nearest allowed value to {}", *bound, entry.value),

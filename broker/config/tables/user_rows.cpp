@@ -96,7 +96,8 @@ Rows user_rows() {
          s.loopback_users = lower(value) == "none" ? std::vector<std::string>{} : words(value);
          return {};
        }),
-       "The users who may connect only from the node's own machine, separated by commas, or none",
+       "The users who may connect only from the node's own machine, separated by commas, or none. "
+       "A list always includes guest, except in advanced.config",
        0, any, "", "guest"},
       {"auth_mechanisms.$name", Unit::text, Assign(assign_mechanism),
        "An authentication mechanism that clients may use: PLAIN, AMQPLAIN, EXTERNAL or, in AMQP "

@@ -134,6 +134,26 @@ TEST(Load, FillsInWhatWasNotSet) {
   EXPECT_EQ(std::ranges::count(settings->loopback_users, "guest"), 1);
 }
 
+TEST(Load, AListOfLoopbackUsersAlwaysIncludesGuest) {
+  for (const std::string list :
+       {"true", "Guest", "gest", "[guest]", "guest;admin", R"("guest","admin")", "admin"}) {
+    const Reading reading = read_settings(from_file("loopback_users = " + list));
+    EXPECT_THAT(reading.settings.loopback_users, testing::Contains("guest")) << list;
+    EXPECT_THAT(reading.report.notices, testing::Contains(HasSubstr("guest is added"))) << list;
+  }
+  for (const char* list : {"", "true"})
+    EXPECT_THAT(load({.environment = {{"WARREN_LOOPBACK_USERS", list}}}).value().loopback_users,
+                testing::Contains("guest"));
+  const Reading correct = read_settings(from_file("loopback_users = admin, guest"));
+  EXPECT_THAT(correct.settings.loopback_users, testing::ElementsAre("admin", "guest"));
+  EXPECT_THAT(correct.report.notices, testing::IsEmpty());
+}
+
+TEST(Load, GuestCanBeOpenedAfterAListOfLoopbackUsers) {
+  const auto settings = load(from_file("loopback_users = admin\nloopback_users.guest = false"));
+  EXPECT_THAT(settings.value().loopback_users, testing::ElementsAre("admin"));
+}
+
 TEST(Load, NamesFileLineAndWhatIsAllowed) {
   const auto settings = load(
       from_file("no_such_key = 1\njust words\nlog.console.level = loud\nchannel_max = 70000\n"
