@@ -35,6 +35,11 @@ struct PutPermission {
   // From level 6 on. Unless it is empty, the command is refused if the present three patterns are
   // not these. A missing permission counts as three empty patterns.
   std::vector<std::string> expected{};
+
+  // The revocation of the last Kafka grant deletes the permission, which a grant may have created.
+  bool deletes() const {
+    return !expected.empty() && configure.empty() && write.empty() && read.empty();
+  }
 };
 struct DeletePermission {
   std::string vhost, user;

@@ -172,6 +172,7 @@ Result<void> Catalog::run(const PutPermission& command, Applied& applied) {
     if (command.expected != std::vector{found.configure, found.write, found.read})
       return fail(ReplyCode::precondition_failed, "the permission has been changed meanwhile");
   }
+  if (command.deletes()) return run(DeletePermission{command.vhost, command.user}, applied);
   applied.outcome.created = present == nullptr;
   tables_.permissions.put(
       PermissionInfo{command.user, command.vhost, command.configure, command.write, command.read});

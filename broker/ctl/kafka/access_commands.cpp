@@ -74,8 +74,8 @@ constexpr auto kafka_access_table = std::to_array<Command>({
      "[-p VHOST] [USER]", 0, 1, list_kafka_access},
     {"revoke_kafka_access",
      Help("Removes some of a user's grants for Kafka", "-p shop anna --consume orders",
-          "Write the names as list_kafka_access shows them. The user can still connect to the "
-          "virtual host, until clear_permissions."),
+          "Write the names as list_kafka_access shows them. A user who has no other grant or "
+          "pattern there loses its access to the virtual host."),
      kafka_access_usage, 1, 1, revoke_kafka_access, Prints::nothing},
 });
 

@@ -120,13 +120,14 @@ std::string action_text(const catalog::DeleteUser& it) {
   return "delete user " + quoted_name(it.name);
 }
 
+std::string action_text(const catalog::DeletePermission& it) {
+  return name_in_vhost("delete permissions of user", it.user, it.vhost);
+}
 std::string action_text(const catalog::PutPermission& it) {
+  if (it.deletes()) return action_text(catalog::DeletePermission{it.vhost, it.user});
   return fmt::format("set permissions of {}, configure {}, write {}, read {}",
                      name_in_vhost("user", it.user, it.vhost), quoted_name(it.configure),
                      quoted_name(it.write), quoted_name(it.read));
-}
-std::string action_text(const catalog::DeletePermission& it) {
-  return name_in_vhost("delete permissions of user", it.user, it.vhost);
 }
 std::string action_text(const catalog::PutTopicPermission& it) {
   return fmt::format("set topic permissions of {}, exchange {}, write {}, read {}",

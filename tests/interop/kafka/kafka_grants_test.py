@@ -131,12 +131,20 @@ def test_no_binding_turns_writing_into_reading(cluster, api, admin, user):
                 connection.channel().queue_bind(stream, user, "1", {"x-stream-partition-order": 1})
 
 
-def test_revoking_the_last_grant_warns_of_the_access_that_remains(api, user):
-    grants = f"warren/kafka/grants/%2F/{user}"
+def test_revoking_the_last_grant_ends_the_access_to_the_vhost(cluster, api, user):
+    path, grants = f"permissions/%2F/{user}", f"warren/kafka/grants/%2F/{user}"
     api.do("POST", grants, {"group": "a, b"})
-    assert api.ask("POST", f"{grants}/revoke", {"group": "a"}).warnings == []
-    (warning,) = api.ask("POST", f"{grants}/revoke", {"group": "b"}).warnings
-    assert "clear_permissions" in warning
+    for group, status in (("a", 200), ("b", 404)):
+        api.do("POST", f"{grants}/revoke", {"group": group})
+        assert api.ask("GET", path).status == status
+    with pytest.raises(pika.exceptions.AMQPConnectionError, match="NOT_ALLOWED"):
+        cluster.connect(2, credentials=pika.PlainCredentials(user, "secret"))
+
+    monitor = dict.fromkeys(("configure", "write", "read"), "^$")
+    api.do("PUT", path, monitor)
+    for ending in ("", "/revoke"):
+        api.do("POST", grants + ending, {"group": "a"})
+    assert monitor.items() <= api.get(path).items()
 
 
 def test_concurrent_grants_keep_each_other_and_the_patterns(cluster, api, user):

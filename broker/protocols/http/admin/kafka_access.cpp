@@ -141,13 +141,6 @@ boost::asio::awaitable<Response> edit_kafka_access(Context& context, Request req
     Response response = co_await answer_change(context, request, std::move(put));
     if (response.status == 400) continue;  // the patterns are valid, so another change came first
     if (response.status >= 300) co_return response;
-    // A deletion cannot be conditional, so it could undo a concurrent grant.
-    if (present.configure.empty() && access->write_pattern().empty() &&
-        access->read_pattern().empty())
-      co_return with_warning(std::move(response),
-                             "the user has no grant or pattern left, but can still connect to this "
-                             "virtual host, where its tags apply. To end that, run "
-                             "'warrenctl clear_permissions'");
     if (edit == GrantEdit::remove)
       co_return with_remaining_access(std::move(response), *access, *grants);
     if (response.status == 201 && !account->tags.empty())
