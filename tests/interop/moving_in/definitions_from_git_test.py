@@ -296,6 +296,43 @@ def test_topics_grants_and_limits_return_from_an_export(node, api):
     assert "sales" in node.ctl(1, "list_kafka_access", "-p", "kafka")
 
 
+@pytest.mark.parametrize(("section", "wrong", "right"), [
+    ("policies", "apply_to", "apply-to"), ("policies", "ApplyTo", "apply-to"),
+    ("bindings", "routing-key", "routing_key"), ("bindings", "routingKey", "routing_key"),
+    ("queues", "argument", "arguments"), ("exchanges", "typ", "type"),
+    ("users", "pasword", "password"), ("users", "limit", "limits"), ("vhosts", "limit", "limits")])
+def test_an_entry_with_a_misspelt_key_is_refused(node, api, section, wrong, right):
+    file = team("typos")
+    run(node, file)
+    before = api.get("definitions")
+    entry = file[section][0]
+    entry[wrong] = entry.pop(right, {})
+    rows = json.loads(run(node, file, "--prune", "--formatter", "json", code=65).stdout)
+    (row,) = rows["differences"]
+    assert row["action"] == "refuse"
+    assert f'"{wrong}"' in row["detail"] and f'"{right}"' in row["detail"]
+    assert api.get("definitions") == before
+
+
+def test_a_dry_run_finds_misspelt_keys_in_nested_objects(node):
+    file = team("nested")
+    file["parameters"][0]["value"]["apply_to"] = "streams"
+    file["vhosts"].append({"name": "nested-2", "metadata": {"defaultQueueType": "quorum"}})
+    refused = [what for action, what in report(node, file, "--dry-run", code=65)
+               if action == "refuse"]
+    assert refused == ["parameter 'ceiling'", "vhost 'nested-2'"]
+
+
+def test_other_unknown_keys_are_ignored(node):
+    file = team("extras")
+    for entries in file.values():
+        entries[0]["comment"] = "kept in git"
+    file["vhosts"][0] |= {"tracing": False, "cluster_state": {}, "defaultqueuetype": "classic"}
+    file["queues"][0] |= {"type": "classic", "exclusive": False, "state": "running"}
+    file["bindings"][0]["properties_key"] = "~"
+    assert run(node, file).stderr == ""
+
+
 def test_the_import_at_startup_logs_what_differs(tmp_path):
     for name, kind in (("1.json", "topic"), ("2.json", "direct")):
         file = team("start") | {"exchanges": [{"vhost": "start", "name": "events", "type": kind}]}

@@ -31,6 +31,7 @@
 #include "broker/protocols/http/definitions/import_steps.h"
 #include "broker/protocols/http/definitions/json_scan.h"
 #include "broker/protocols/http/definitions/link_guard.h"
+#include "broker/protocols/http/definitions/misspelt_keys.h"
 #include "broker/protocols/http/definitions/nack_warning.h"
 #include "broker/protocols/http/definitions/prune.h"
 #include "broker/protocols/http/definitions/well_known_password.h"
@@ -218,6 +219,9 @@ class Import : public std::enable_shared_from_this<Import> {
     if (kind_->name == std::string_view("users")) guard_password(members);
     if (members.contains("password")) ++passwords_;
     ImportSteps entry = steps_of(members);
+    // Some sections are read several times, and an entry is refused only once.
+    if (entry.fault.empty() && kind_->compare != nullptr && kind_->compare != compare_vhost_limits)
+      entry.fault = misspelt_key_fault(kind_->name, members);
     ImportedObject object{entry.what, entry.vhost};
     if (object.what.empty()) object.what = fmt::format("entry {} of {}", number + 1, kind_->name);
     if (!entry.fault.empty()) report_.refuse(object, bad_request(entry.fault));
