@@ -98,12 +98,20 @@ void Client::await_routable() {
   if (std::exchange(awaits_route_, true)) return;
   auto resume = guard_.guard([this] {
     awaits_route_ = false;
+    if (work_budget_.holds_deliveries()) release_deliveries();
     go_on();
   });
   if (work_budget_.may_route())
     context_->reactor().post(std::move(resume));
   else
     context_->definitions().when_routable(std::move(resume));
+}
+
+void Client::release_deliveries() {
+  if (!work_budget_.may_route()) return await_routable();
+  context_->apply_missed_closings();
+  cancel_unreadable();
+  work_budget_.hold_deliveries(false);
 }
 
 void Client::on_publish_in_alarm() {

@@ -106,6 +106,7 @@ class Client {
   void for_each_channel(Each each);
   void end_turn();
   void go_on();
+  void release_deliveries();
   bool wants_part() const;
   void fetch_parts();
   void fetch_part();

@@ -35,6 +35,10 @@ class WorkBudget {
   // check, which reads the clock, covers all of that input.
   void begin_input() { lease_ = Lease::ask_once; }
   void end_input() { lease_ = Lease::ask_always; }
+  // True from a delivery that arrives without the lease, until the lease is back and the client's
+  // permissions have been checked.
+  bool holds_deliveries() const { return holds_deliveries_; }
+  void hold_deliveries(bool holds) { holds_deliveries_ = holds; }
 
  private:
   enum class Lease : std::uint8_t { ask_always, ask_once, held };
@@ -46,7 +50,7 @@ class WorkBudget {
   const Settings& settings_;
   const std::function<void()> ended_, renewed_;
   std::size_t targets_ = 0, bytes_ = 0, deliveries_ = 0;
-  bool open_ = false, yields_ = false;
+  bool open_ = false, yields_ = false, holds_deliveries_ = false;
   Lease lease_ = Lease::ask_always;
   CallbackGuard guard_;
 };

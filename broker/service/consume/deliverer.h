@@ -1,6 +1,6 @@
 // Deliverer: decides when a message that a queue has handed to a channel is sent to the client.
-// Messages wait while the output is full, a large body is being sent, or the work budget is
-// exhausted. Owned by the channel; lives on its reactor.
+// Messages wait while the output is full, a large body is being sent, the work budget is
+// exhausted, or the node has no routing lease. Owned by the channel; lives on its reactor.
 #pragma once
 
 #include <cstddef>
@@ -63,8 +63,10 @@ class Deliverer final : public CreditSink {
   bool awaits_requeues() const override { return ack_tracker_.windows().awaits_requeues(); }
   bool has_room() const override {
     if (body_hold_.waits() && !sink_.can_queue_bodies()) return false;
+    if (client_.work_budget().holds_deliveries()) return false;
     return !paused_ && !sends_body() && sink_.has_room();
   }
+  void check_lease();
   void copy_withheld();
   void recount_withheld();
   void deliver(Consumer& consumer, const queue::Delivery& delivery, BootTime now);

@@ -4,8 +4,10 @@ from collections.abc import Iterator
 
 import pytest
 from fleet import SECRET, Fleet, Node
+from kafka_cluster import KAFKA_OFFSET
 from operations import METRICS_OFFSET, MQTT_OFFSET
 from preload import compile_into
+from stream_cluster import STREAM_OFFSET
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -30,7 +32,10 @@ def nodes(tmp_path_factory: pytest.TempPathFactory, flags: pathlib.Path) -> Iter
             # A node that is declared dead would no longer be waited for anyway.
             node.common += [SECRET, "node.dead_timeout_silent_ms = 3600000", "mqtt.enabled = true",
                             f"mqtt.listeners.tcp.default = {node.port + MQTT_OFFSET}",
-                            f"prometheus.tcp.port = {node.port + METRICS_OFFSET}"]
+                            f"prometheus.tcp.port = {node.port + METRICS_OFFSET}",
+                            "kafka.enabled = true", "stream.enabled = true",
+                            f"kafka.listeners.tcp.default = {node.port + KAFKA_OFFSET}",
+                            f"stream.listeners.tcp.default = {node.port + STREAM_OFFSET}"]
         yield fleet.start(3)
     print(fleet.logs())
     shutil.rmtree(folder)

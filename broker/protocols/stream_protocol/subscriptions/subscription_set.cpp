@@ -75,6 +75,8 @@ class SubscriptionSet final : public SubscriptionHandler {
   std::uint8_t last_served_ = 0;
   std::size_t resolving_ = 0;
   CatalogIndex checked_at_;
+  // The node has been without its routing lease, and may have missed a revocation.
+  bool holds_chunks_ = false;
   BootTime next_warning_{0};
   service::CallbackGuard guard_;  // cut by close()
 };
@@ -221,6 +223,8 @@ void SubscriptionSet::go_on() {
   if (const auto failure = std::exchange(shared_.failure, std::nullopt))
     return connection_.fail(Code::internal_error, *failure);
   if (subscriptions_.empty()) return;
+  holds_chunks_ |= !client_.work_budget().may_route();
+  if (holds_chunks_) return;
   const std::uint32_t bytes = page_bytes();
   const bool is_scarce = client_.context().memory()->is_full(service::Pool::output);
   slots_.set_limit(is_scarce ? 1 : connection_oversized_pages);
@@ -243,6 +247,11 @@ void SubscriptionSet::on_tick(BootTime now) {
   for (const auto& [id, subscription] : subscriptions_)
     subscription->on_tick(now);
   go_on();
+  // Sending resumes at the end of the turn, after the streams that failed the check are dropped.
+  if (holds_chunks_ && client_.work_budget().may_route()) {
+    holds_chunks_ = false;
+    client_.work_budget().touch();
+  }
 }
 
 // An external authorizer's answer can change without the catalog. While it is unknown or its server

@@ -27,6 +27,8 @@ class FetchSession {
   void prepare(const std::function<void()>& then);
   // Applies a newer catalog to the current request. Returns true if there is one.
   bool follow_catalog();
+  // Fails a partition of the current request with an error that every client retries.
+  void set_unavailable(std::size_t slot) { states_[slot].error = partition_unavailable; }
   // Call it for each partition of a response.
   void note_report(std::size_t slot, const FetchResponse::Partition& report);
 

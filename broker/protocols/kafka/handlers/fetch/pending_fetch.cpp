@@ -109,10 +109,16 @@ void PendingFetch::begin_reading() {
     bytes += share.bytes;
   bytes = std::min(bytes, largest_fetch_bytes);
   const BootTime now = context_.node().reactor().now();
-  if (bytes >= service::uncharged_bytes && memory_.budget().is_exhausted(service::Pool::output)) {
-    shares_.clear();
+  // Such a node may have missed a revocation. The error sends the client to another node.
+  const bool lacks_lease = !shares_.empty() && !context_.client.work_budget().may_route();
+  if (lacks_lease ||
+      (bytes >= service::uncharged_bytes && memory_.budget().is_exhausted(service::Pool::output))) {
+    const std::vector<FetchShare> unread = std::exchange(shares_, {});
     if (now < began_ + std::max(Milliseconds(call_.request().max_wait_ms), least_memory_wait))
       return timer_.start(fetch_memory_retry, [this] { begin_reading(); });
+    if (lacks_lease)
+      for (const FetchShare& share : unread)
+        session_->set_unavailable(share.partition);
   }
   if (shares_.empty()) return respond();
   memory_.add(static_cast<std::int64_t>(bytes));

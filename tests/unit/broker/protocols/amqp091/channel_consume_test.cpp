@@ -39,6 +39,34 @@ TEST_F(Consume, DeliveriesFollowConsumeOkInOrder) {
   EXPECT_EQ(settled(), 3u);
 }
 
+TEST_F(Consume, WithoutALeaseDeliveriesWaitUntilThePermissionsAreChecked) {
+  settings_.tick = Milliseconds(600'000);
+  door_.run([&] {
+    door_.apply(catalog::PutUser{"limited", "x", "x", {}});
+    door_.apply(catalog::PutPermission{"/", "limited", ".*", ".*", ".*"});
+  });
+  Client client(port());
+  client.open(0, "limited");
+  for (const char* queue : {"lost", "kept"}) {
+    client.declare(1, queue);
+    client.publish(1, "", queue, queue);
+  }
+  client.sync(1);
+  door_.run([&] { door_.set_routable(false); });
+  for (const char* queue : {"lost", "kept"}) {
+    client.consume(1, queue, queue);
+    client.sync(1);
+  }
+  door_.run([&] {
+    door_.apply(catalog::PutPermission{"/", "limited", ".*", ".*", "kept"});
+    door_.set_routable(true);
+  });
+  EXPECT_EQ(client.expect<amqp::BasicCancel>(1).consumer_tag, "lost");
+  next(client, "kept");
+  client.sync(1);
+  EXPECT_EQ(ready("lost"), 1u);
+}
+
 TEST_F(Consume, AFewDeliveriesAreReportedWithoutWaitingForTheTick) {
   settings_.tick = Milliseconds(60'000);
   Client client(port());

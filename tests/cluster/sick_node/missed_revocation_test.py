@@ -1,0 +1,75 @@
+"""A node whose catalog has fallen behind delivers nothing to a user whose permission has ended."""
+
+import contextlib
+
+import pika
+from diagnosing import api
+from kafka_client import FETCH, KafkaClient, one_partition
+from kafka_cluster import KAFKA_OFFSET
+from sick_node_test import cannot_write, leader_first
+from stream_cluster import STREAM_OFFSET
+from stream_peer import Code, Key, StreamPeer
+from warren_cluster import wait_until
+
+CHANGES = 300  # more than Raft sends to a follower without an answer
+UNAVAILABLE, REFUSED = 6, 29
+
+
+class Readers:
+    """One user's clients. The user has a queue of the same name."""
+
+    def __init__(self, node, user, stack):
+        self.channel = stack.enter_context(pika.BlockingConnection(pika.ConnectionParameters(
+            node.host, node.port, heartbeat=0,
+            credentials=pika.PlainCredentials(user, "secret")))).channel()
+        self.bodies = []
+        self.channel.basic_consume(user, lambda *delivery: self.bodies.append(delivery[-1]))
+        self.stream = stack.enter_context(StreamPeer((node.host, node.port + STREAM_OFFSET)))
+        assert self.stream.log_in(user, "secret").subscribe("events-0") == Code.OK
+        self.kafka = stack.enter_context(KafkaClient((node.host, node.port + KAFKA_OFFSET)))
+        self.kafka.log_in(user, "secret")
+
+    def fetch(self):
+        response = self.kafka.call(FETCH, 4, wait_ms=500,
+                                   topics=one_partition("events", 0, offset=0))
+        return response.topics[0].partitions[0]
+
+    def await_amqp(self, condition, what):
+        wait_until(lambda: self.channel.connection.process_data_events(0.02) or condition(),
+                   what=what)
+
+
+def test_only_the_user_who_may_still_read_gets_the_later_messages(nodes, flags):
+    _, healthy, sick = leader_first(nodes)
+    with contextlib.ExitStack() as stack:
+        channel = stack.enter_context(healthy.connect()).channel()
+        channel.confirm_delivery()
+        producer = stack.enter_context(KafkaClient((healthy.host, healthy.port + KAFKA_OFFSET)))
+        producer.create_topic("events")
+        users = ("kept", "revoked")
+        for user in users:
+            api(healthy).do("PUT", f"users/{user}", {
+                "password": "secret", "tags": "",
+                "permissions": {"/": {"configure": "", "write": "", "read": ".*"}}})
+            channel.queue_declare(user, durable=True)
+        kept, revoked = (Readers(sick, user, stack) for user in users)
+
+        with cannot_write(sick, flags):
+            for number in range(CHANGES):
+                channel.exchange_declare(f"filler-{number}")
+            api(healthy).do("DELETE", "permissions/%2F/revoked")
+            producer.produce("events", 0, [b"later"])
+            for user in users:
+                channel.basic_publish("", user, b"later", mandatory=True)
+            fetched = revoked.fetch()
+
+        revoked.await_amqp(lambda: not revoked.channel.consumer_tags, "the cancellation")
+        assert revoked.stream.metadata_update() == (Code.NOT_AVAILABLE, "events-0")
+        assert {"AMQP": bool(revoked.bodies), "stream": revoked.stream.has_skipped(Key.DELIVER),
+                "Kafka": bool(fetched.records)} == dict.fromkeys(("AMQP", "stream", "Kafka"), False)
+        assert fetched.error in (UNAVAILABLE, REFUSED)
+        assert wait_until(lambda: channel.basic_get("revoked")[2]) == b"later"
+
+        kept.await_amqp(lambda: kept.bodies, "the delivery")
+        assert kept.stream.chunk().offsets == range(1)
+        assert b"later" in wait_until(lambda: kept.fetch().records, what="the record")
