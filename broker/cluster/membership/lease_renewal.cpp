@@ -156,11 +156,11 @@ void LeaseRenewal::publish() {
   if (is_refused_)
     runtime::log_warning(
         "no routing lease: this node has fallen behind the definitions of the other nodes, so "
-        "publishes wait. Check its disk");
+        "publishes and deliveries wait. Check its disk");
   else
     runtime::log_warning(
-        "no routing lease: this node cannot reach the metadata leader, so publishes wait. Check "
-        "the other nodes and the network");
+        "no routing lease: this node cannot reach the metadata leader, so publishes and "
+        "deliveries wait. Check the other nodes and the network");
 }
 
 // A declare-ok waits for this report, so it is sent immediately. Only one is in flight at a time.
