@@ -72,19 +72,6 @@ def test_a_planned_stop_archives_the_last_changes(fleet: Fleet, url: str, ending
     assert copy.bodies("q1") == "0123"
 
 
-def test_stopping_an_archive_that_lacks_changes_is_no_success(
-        fleet: Fleet, folder: pathlib.Path) -> None:
-    node = fleet.nodes[0].start().ready()
-    mount = folder.with_name("mount")
-    mount.symlink_to(folder)
-    archiving.start(node, f"file:{mount}/orders")
-    mount.unlink()
-    await_status(node, lambda found: found["problem"], changing=True)
-    told = node.ctl("stop_archive", code=REFUSED)
-    assert "may lack the latest changes" in told and "Interval: 100ms" in told
-    assert status(node)["state"] == "off"
-
-
 def test_nothing_is_written_below_an_empty_mount_point(
         fleet: Fleet, folder: pathlib.Path) -> None:
     [source], copy = fleet.start(1, founders=1), fleet.nodes[1]
@@ -322,6 +309,19 @@ def test_a_stopped_archive_stays_and_can_be_started_again(
     assert node.bodies("q1") == "0123"
     restore(node.wipe(), url, first_ms)
     assert node.bodies("q1") == "012"
+
+
+def test_stopping_an_archive_that_lacks_changes_is_no_success(
+        fleet: Fleet, folder: pathlib.Path) -> None:
+    node = fleet.nodes[0].start().ready()
+    mount = folder.with_name("mount")
+    mount.symlink_to(folder)
+    archiving.start(node, f"file:{mount}/orders")
+    mount.unlink()
+    await_status(node, lambda found: found["problem"], changing=True)
+    told = node.ctl("stop_archive", code=REFUSED)
+    assert "may lack the latest changes" in told and "Interval: 100ms" in told
+    assert status(node)["state"] == "off"
 
 
 def test_only_administrators_change_or_verify_it(fleet: Fleet, url: str) -> None:
