@@ -22,7 +22,7 @@ class ArchiveVerifier {
   using OnVerified = std::function<void(archive::VerifiedMoment)>;
 
   explicit ArchiveVerifier(bucket::OpenBucket open_bucket, OnVerified on_verified = nullptr)
-      : open_bucket_(std::move(open_bucket)), on_verified_(std::move(on_verified)) {}
+      : on_verified_(std::move(on_verified)), open_bucket_(std::move(open_bucket)) {}
 
   // As in http::ArchiveControl.
   Result<http::Verification> start(std::string url, std::optional<std::uint64_t> until_ms);
@@ -35,8 +35,8 @@ class ArchiveVerifier {
                       const std::stop_token& stop);
   void finish(const Result<void>& result, bool is_cancelled);
 
-  const bucket::OpenBucket open_bucket_;
   const OnVerified on_verified_;
+  const bucket::OpenBucket open_bucket_;
   mutable std::mutex mutex_;
   std::optional<http::Verification> latest_;
   std::jthread thread_;  // last, because it uses the other fields
