@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "broker/amqp10_codec/annotations.h"
 #include "broker/amqp10_codec/basic_view.h"
@@ -17,6 +18,11 @@
 namespace warren::amqp10 {
 
 namespace {
+
+// Enough for the descriptors and the size of a section with a described value.
+constexpr std::size_t section_start_bytes = 1024;
+// The descriptor, format code and size of a data section.
+constexpr std::size_t largest_data_prefix = 8;
 
 // A section that is a map, and is omitted if it stays empty.
 class MapSection {
@@ -214,13 +220,30 @@ void MessageEncoder::begin(const StoredMessage& message) {
   else
     write_properties(writer, view, reply_address_);
   write_application_properties(writer, view);
-  const bool has_body = message.body.size() == body_left_;
-  if (view.type == encoded_body_type && has_body && is_encoded_body(message.body))
+  if (view.type == encoded_body_type)
+    claimed_ = BodyType::encoded;
+  else if (mqtt && mqtt->is_text)
+    claimed_ = BodyType::string;
+  if (claimed_ == BodyType::data || message.body.size() == body_left_) set_body_start(message.body);
+}
+
+std::size_t MessageEncoder::wanted_body_start() const {
+  return claimed_ == BodyType::data ? 0 : std::min<std::uint64_t>(section_start_bytes, body_left_);
+}
+
+// The type alone is not trusted: the body could then add sections, such as one with a user-id.
+void MessageEncoder::set_body_start(std::string_view start) {
+  const BodyType claimed = std::exchange(claimed_, BodyType::data);
+  if (claimed == BodyType::encoded && is_encoded_body(start, body_left_))
     add_run(body_left_);
-  else if (mqtt && mqtt->is_text && has_body && is_utf8(message.body))
+  else if (claimed == BodyType::string && start.size() == body_left_ && is_utf8(start))
     frame_as(BodyType::string);
   else
     frame_as(BodyType::data);
+}
+
+std::uint64_t MessageEncoder::largest_size() const {
+  return remaining() + (claimed_ == BodyType::data ? 0 : largest_data_prefix);
 }
 
 void MessageEncoder::release() {
@@ -230,6 +253,7 @@ void MessageEncoder::release() {
   runs_.clear();
   if (runs_.capacity() > kept_runs) runs_.shrink_to_fit();
   framing_written_ = next_run_ = 0;
+  claimed_ = BodyType::data;
 }
 
 void MessageEncoder::add_run(std::size_t bytes) {
@@ -278,6 +302,7 @@ void MessageEncoder::frame_as(BodyType type) {
 }
 
 std::size_t MessageEncoder::writable(std::size_t body_bytes) const {
+  if (claimed_ != BodyType::data) return 0;
   if (body_bytes >= body_left_) return remaining();
   std::size_t run = next_run_;
   for (std::size_t left = body_bytes; left >= runs_[run].bytes_left; ++run)

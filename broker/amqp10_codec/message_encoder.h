@@ -33,6 +33,14 @@ class MessageEncoder {
   // Keeps no view of `message`. Never fails: what cannot be converted is left out.
   void begin(const StoredMessage& message);
 
+  // The sections of a converted message can depend on a body that follows in parts. Nothing is then
+  // writable, and remaining() is too low, until set_body_start() has been called. This returns how
+  // many bytes that call should get, or 0 if it is not needed.
+  std::size_t wanted_body_start() const;
+  // With more of the body, it also recognises later sections. Text needs all of it.
+  void set_body_start(std::string_view start);
+  std::uint64_t largest_size() const;  // that remaining() can have after that call
+
   // The bytes of the payload that have not been written.
   std::uint64_t remaining() const { return framing_.size() - framing_written_ + body_left_; }
   // How many of them can be written if the next `body_bytes` of the body are at hand.
@@ -49,12 +57,12 @@ class MessageEncoder {
     std::size_t position = 0;
     std::size_t bytes_left = 0;
   };
-  enum class BodyType : std::uint8_t { data, string };
+  enum class BodyType : std::uint8_t { data, string, encoded };
 
   void release();
   void add_run(std::size_t bytes);
   bool frame_as_published(std::string_view framing);
-  void frame_as(BodyType type);
+  void frame_as(BodyType type);  // REQUIRES: not `encoded`
 
   std::string framing_;  // the payload without the body
   std::string reply_address_;
@@ -62,6 +70,8 @@ class MessageEncoder {
   std::size_t framing_written_ = 0;
   std::size_t next_run_ = 0;
   std::uint64_t body_left_ = 0;
+  // The type that the properties claim, until the body has been checked against it.
+  BodyType claimed_ = BodyType::data;
 };
 
 // The whole payload in one string. `body_bytes` is taken from `body`.

@@ -122,14 +122,22 @@ void erase_user_id(std::string& native) {
 }
 
 bool is_encoded_body(std::string_view bytes) {
+  return is_encoded_body(bytes, bytes.size());
+}
+
+bool is_encoded_body(std::string_view start, std::uint64_t body_bytes) {
   Descriptor previous = Descriptor::application_properties;
+  std::uint64_t offset = 0;
   do {
-    const Descriptor kind = descriptor_at(bytes);
-    if (!check_section(previous, kind, extent_of(bytes))) return false;
-    if (take_section(bytes, kind).is_null()) return false;
+    if (offset >= start.size()) return false;
+    const std::string_view section = start.substr(offset);
+    const Descriptor kind = descriptor_at(section);
+    const Extent extent = extent_of(section);
+    if (!check_section(previous, kind, extent)) return false;
+    offset += extent.prefix_bytes + extent.content_bytes;
     previous = kind;
-  } while (!bytes.empty());
-  return true;
+  } while (offset < body_bytes);
+  return offset == body_bytes;
 }
 
 }  // namespace warren::amqp10

@@ -58,6 +58,8 @@ void erase_user_id(std::string& native);
 
 // Whether `bytes` are body sections and at most a footer. Their contents are not inspected.
 bool is_encoded_body(std::string_view bytes);
+// The same for a body of which only the start is known. False if a section begins after that.
+bool is_encoded_body(std::string_view start, std::uint64_t body_bytes);
 
 constexpr bool is_body_section(Descriptor kind) {
   return kind >= Descriptor::data && kind <= Descriptor::amqp_value;

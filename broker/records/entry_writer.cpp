@@ -19,6 +19,7 @@ void EntryWriter::append(amqp::OutputBuffer& out, const RecordView& record,
                   .body = body_bytes == record.body.size() ? record.body : std::string_view(),
                   .body_bytes = body_bytes,
                   .has_received_time = has_received_time_});
+  if (encoder_.wanted_body_start() > 0) encoder_.set_body_start(parts.front().view());
   std::string prefix;
   append_record_prefix(prefix, encoder_.remaining());
   out.append(prefix);

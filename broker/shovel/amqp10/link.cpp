@@ -8,6 +8,9 @@ namespace warren::shovel {
 
 namespace {
 
+// A spooled body up to this size is converted exactly like one in memory.
+constexpr std::uint64_t inspected_body_bytes = 1u << 20;
+
 amqp_client::Amqp10Link::Options receiver_options(const Subscription& subscription,
                                                   const std::optional<std::string>& address) {
   amqp_client::Amqp10Link::Options options{
@@ -193,6 +196,14 @@ std::uint64_t Link::publish(const Message& message, bool) {
                   .body = message.body.memory(),
                   .body_bytes = message.body.size(),
                   .annotate_route = false});
+  if (encoder_.wanted_body_start() > 0) {
+    const auto start = message.body.read(0, std::min(message.body.size(), inspected_body_bytes));
+    if (!start) {
+      close(start.error());
+      return ++published_;
+    }
+    encoder_.set_body_start(start->view());
+  }
   if (const std::uint64_t limit = connection_->link().max_message_size();
       limit > 0 && encoder_.remaining() > limit) {
     close(fmt::format("a message of {} bytes exceeds the link's max-message-size of {}",

@@ -18,6 +18,7 @@ BARE_MESSAGES = {
     "null value": section(VALUE, None),
     "several data sections": section(DATA, b"one") + section(DATA, b"two"),
     "sequences": section(SEQUENCE, [1, "two"]) + section(SEQUENCE, []),
+    "large string": section(VALUE, LARGE.hex()[:3_000_000]),
     "wide encodings": b"\x00\x53\x73\xd0\0\0\0\x0a\0\0\0\x01\xb1\0\0\0\x01i"
                       b"\x00\x53\x75\xb0\0\0\0\x01x",
     "all sections": section(PROPERTIES, [ID, b"guest", "to", "subject", "reply", b"\xff"])
@@ -91,7 +92,7 @@ def test_ids_become_text_or_headers(to_amqp091, sent, text, header):
     assert (properties.correlation_id, headers.get("x-correlation-id")) == (text, header)
 
 
-@pytest.mark.parametrize("name", ["null value", "sequences"])
+@pytest.mark.parametrize("name", ["null value", "sequences", "large string"])
 def test_other_bodies_pass_through_amqp091_encoded(to_amqp091, channel, declare, peer, name):
     properties, body = to_amqp091(BARE_MESSAGES[name])
     assert (properties.type, body) == ("amqp-1.0", BARE_MESSAGES[name])

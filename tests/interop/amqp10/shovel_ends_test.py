@@ -59,6 +59,18 @@ def take(channel: BlockingChannel, queue: str) -> Any:
     return wait_until(get, what=f"a message in {queue}")
 
 
+def test_a_spooled_value_from_amqp091_stays_a_value(shovel: Shovel, cluster: Cluster,
+                                                    channel: BlockingChannel,
+                                                    peer: Callable[..., Peer], queue: str,
+                                                    target: str) -> None:
+    body = section(0x77, "v" * (12 << 20))  # exceeds the shovel's budget
+    channel.basic_publish("", queue, body, pika.BasicProperties(type="amqp-1.0"))
+    shovel.start(src_queue=queue, dest_address=f"/queues/{target}",
+                 dest_uri=f"amqp://guest:guest@127.0.0.1:{cluster.port(2)}?hostname=vhost:/")
+    got = peer().receiver(f"/queues/{target}", credit=1).receive()
+    assert got.payload.endswith(body) and not got.sections(0x75)
+
+
 def test_bare_messages_stay_the_same(shovel: Shovel, cluster: Cluster, peer: Callable[..., Peer],
                                      queue: str, target: str) -> None:
     head = section(0x73, [ulong(7), None, None, "subject"]) + section(0x74, {"a": symbol("b")})

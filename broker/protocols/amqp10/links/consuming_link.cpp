@@ -326,7 +326,7 @@ bool ConsumingLink::is_stalled() const {
 void ConsumingLink::deliver(const service::OutgoingMessage& outgoing) {
   CHECK(!is_sending(), "link '{}' is in the middle of a delivery", name());
   encoder_.begin(stored_message_of(outgoing, context().settings.interceptors));
-  if (const Checked<void> fits = check_size(encoder_.remaining()); !fits) {
+  if (const Checked<void> fits = check_size(encoder_.largest_size()); !fits) {
     failure_ = fits.error();
     if (!takes_replies())
       failure_->description += fmt::format(
@@ -347,6 +347,15 @@ void ConsumingLink::deliver(const service::OutgoingMessage& outgoing) {
 
 void ConsumingLink::on_body(const Bytes& bytes) {
   if (failure_) return;
+  const std::size_t wanted = encoder_.wanted_body_start();
+  if (wanted == 0) return write_body(bytes);
+  if (body_start_.append(bytes.view()).size() < wanted) return;
+  const Bytes start(std::exchange(body_start_, {}));
+  encoder_.set_body_start(start.view());
+  write_body(start);
+}
+
+void ConsumingLink::write_body(const Bytes& bytes) {
   const std::size_t written = unsent_.empty() ? write_frames(bytes) : 0;
   if (written == bytes.size()) return;
   unsent_.push_back(Bytes::copy_of(bytes.view().substr(written)));

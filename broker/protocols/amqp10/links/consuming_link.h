@@ -75,6 +75,7 @@ class ConsumingLink final : public OutgoingLink, private service::DeliverySink {
   bool has_room_for_reply(std::size_t bytes) const override;
   bool is_stalled() const override;
   void deliver(const service::OutgoingMessage& outgoing) override;
+  void write_body(const Bytes& bytes);
   std::size_t write_frames(const Bytes& body);
   std::uint64_t written_bytes() const override;
   bool supports_cancel_notify() const override { return true; }
@@ -94,7 +95,8 @@ class ConsumingLink final : public OutgoingLink, private service::DeliverySink {
   bool unsubscribes_ = false;
   std::optional<queue::SettleKind> default_outcome_;  // if the client has chosen one
   MessageEncoder encoder_;
-  Fifo<Bytes> unsent_;  // of the current body; they wait for the session's window
+  std::string body_start_;  // until it is as long as the encoder wants it
+  Fifo<Bytes> unsent_;      // of the current body; they wait for the session's window
   std::optional<std::uint64_t> available_;  // for the flow that follows the current delivery
   std::optional<Failure> failure_;          // found in a callback that must not close the channel
   std::unique_ptr<queue::Delivery> too_large_;  // it returns to its queue when the link ends

@@ -85,6 +85,38 @@ TEST(Amqp10Message, OtherBodiesStayEncodedAndSurviveA091Client) {
   }
 }
 
+// Delivers a body in parts, of which the encoder sees `known` bytes in advance.
+std::string delivered_in_parts(const std::string& body, std::size_t known) {
+  const std::string properties = amqp::encode_properties({.type = "amqp-1.0"});
+  MessageEncoder encoder;
+  encoder.begin({.routing_key = "key", .properties = properties, .body_bytes = body.size()});
+  EXPECT_GT(encoder.wanted_body_start(), 0u);
+  EXPECT_EQ(encoder.writable(body.size()), 0u);
+  const std::uint64_t largest = encoder.largest_size();
+  encoder.set_body_start(std::string_view(body).substr(0, known));
+  EXPECT_LE(encoder.remaining(), largest);
+  amqp::OutputBuffer out;
+  encoder.write(out, encoder.writable(body.size()), Bytes::copy_of(body));
+  return out.to_string();
+}
+
+TEST(Amqp10Message, AnEncodedBodyInPartsSurvivesA091Client) {
+  const std::string value = wire("005377") + long_binary(5000), footer = wire("005378 c10100");
+  EXPECT_TRUE(delivered_in_parts(value, 1024).ends_with("key" + value));
+  const std::string described = wire("005377 00 a303'a:b'") + long_binary(5000);
+  EXPECT_TRUE(delivered_in_parts(described, 1024).ends_with("key" + described));
+  EXPECT_TRUE(delivered_in_parts(value + footer, 6000).ends_with("key" + value + footer));
+}
+
+TEST(Amqp10Message, ABodyInPartsCannotAddOrTruncateSections) {
+  const std::string value = wire("005377") + long_binary(5000), properties = wire("00537345");
+  for (const std::string& body : {properties + value, value + properties, value.substr(0, 4000)})
+    for (const std::size_t known : {1024, 6000}) {
+      const std::string payload = delivered_in_parts(body, known);
+      EXPECT_TRUE(decode_sections(payload).value().body.as_binary() == body);
+    }
+}
+
 TEST(Amqp10Message, RefusesMalformedSections) {
   for (const char* bad :
        {"", "00537045", "40", "00537945", "005375 a002'x'", "00537740 0053", "005375 a100",

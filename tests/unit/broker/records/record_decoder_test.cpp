@@ -106,6 +106,15 @@ TEST(EntryWriter, ABodyInPartsGivesTheSameEntry) {
               record_for({"x", "k", properties, "", start + "b" + end}));
 }
 
+TEST(EntryWriter, AnEncodedValueInPartsStaysAValue) {
+  const std::string properties = amqp::encode_properties({.type = "amqp-1.0"});
+  // An amqp-value with a string of 4,096 bytes.
+  const std::string start = std::string("\0\x53\x77\xb1\0\0\x10\0", 8) + std::string(4095, 'a');
+  const std::vector<Bytes> parts{Bytes::copy_of(start)};
+  const std::string record = record_for({"x", "key", properties, "", "b"}, parts);
+  EXPECT_TRUE(record.ends_with("key" + start + "b"));
+}
+
 TEST(RecordDecoder, TheCopiesOfASubEntrysFilterValueAreBounded) {
   constexpr std::uint16_t count = 2000;
   const std::string empty_records(count * record_prefix_bytes, '\0'), value(32'767, 'f');
