@@ -4,7 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "broker/cluster/lane/needed_entries.h"
 #include "storage/index_runs.h"
 
 namespace warren::cluster {
@@ -102,8 +101,7 @@ void EntryAudit::on_read(const std::vector<storage::ReadEntry>& reads) {
     if (read.entry || !group->replica().names(EntryIndex(read.index.value))) continue;
     if (!read.error.empty()) report_({group_, read.index, read.error});
     // A replica that is catching up names entries that were settled before its snapshot was sent.
-    else if (read.index > may_lack_through(lane_, GroupId(group_.value)) &&
-             group->is_current(lane_.reactor().now()))
+    else if (group->is_current(lane_.reactor().now()))
       report_({group_, read.index, storage::missing_entry});
   }
   piece_entries_ = std::clamp<std::size_t>(piece_entries_ * audit_piece_bytes / cost, 1,

@@ -123,7 +123,6 @@ void EntryRepair::on_own_read(Key key, const storage::ReadEntry& read,
   }
   const raft_group::Group* group = find(key);
   const bool is_missing = group != nullptr && group->is_readable() &&
-                          key.second > may_lack_through(lane_, GroupId(key.first.value)) &&
                           group->replica().names(EntryIndex(key.second.value));
   if (read.error.empty() && !is_missing) {
     store_.release_reads(key.first, read);
@@ -131,7 +130,10 @@ void EntryRepair::on_own_read(Key key, const storage::ReadEntry& read,
   }
   Repair& repair = repairs_.at(key);
   repair.error = read.error.empty() ? storage::missing_entry : read.error;
-  log_.on_found(key.first, key.second, repair.error);
+  repair.may_be_lost =
+      read.error.empty() && key.second <= may_lack_through(lane_, GroupId(key.first.value));
+  repair.may_have_copy = false;
+  if (!repair.may_be_lost) log_.on_found(key.first, key.second, repair.error);
   if (discard_if_unneeded(key)) return end_attempt(key, true);
   const raft::Configuration members = lane_.groups().driver().status(key.first).configuration;
   repair.unasked = members.learners;
@@ -167,7 +169,7 @@ bool EntryRepair::discard_if_unneeded(Key key) {
 
 void EntryRepair::ask_next(Key key) {
   std::vector<raft::MemberId>& unasked = repairs_.at(key).unasked;
-  if (unasked.empty()) return end_attempt(key, false);
+  if (unasked.empty()) return on_all_asked(key);
   const raft::MemberId member = unasked.back();
   unasked.pop_back();
   proto::FetchEntryRequest request;
@@ -177,12 +179,26 @@ void EntryRepair::ask_next(Key key) {
     if (reply && reply->has_entry() &&
         use(key, {peers::decode(*reply->mutable_entry()), raft::Index(reply->trimmed_through())}))
       return;
+    // A replica that is starting or catching up replies with neither field.
+    repairs_.at(key).may_have_copy |= !reply || reply->has_entry() || reply->trimmed_through() == 0;
     ask_next(key);
   };
   wire_.ask<peers::FetchEntry>(
       NodeId(member.node), request, fetch_time_limit, [this, on_lane](auto reply) {
         lane_.reactor().post([on_lane, reply = std::move(reply)]() mutable { on_lane(reply); });
       });
+}
+
+// Reads that learn of a lost entry drop its messages, so every member must have denied having it.
+// An entry that may be lost and that no read needs is not reported as damage.
+void EntryRepair::on_all_asked(Key key) {
+  const Repair& repair = repairs_.at(key);
+  if (!repair.may_be_lost) return end_attempt(key, false);
+  const bool is_lost = !repair.may_have_copy;
+  const bool gives_up =
+      repair.failures + 1 >= failures_until_stuck && !store_.has_held_reads(key.first, key.second);
+  if (is_lost) store_.release_reads(key.first, {key.second, std::nullopt, {}});
+  end_attempt(key, is_lost || gives_up);
 }
 
 // Returns true if the copy is being written; the attempt then ends when it is durable.

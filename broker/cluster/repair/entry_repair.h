@@ -35,6 +35,8 @@ class EntryRepair {
     int failures = 0;
     bool has_warned_reads = false;
     std::vector<raft::MemberId> unasked;  // in this attempt
+    bool may_be_lost = false;             // it is absent, and a forced recovery may have lost it
+    bool may_have_copy = false;           // a member that this attempt has asked has not denied it
   };
   using OnRead = std::function<void(const storage::ReadEntry&, raft::Index trimmed_through)>;
 
@@ -43,6 +45,7 @@ class EntryRepair {
   void on_own_read(Key key, const storage::ReadEntry& read, raft::Index trimmed_through);
   bool discard_if_unneeded(Key key);
   void ask_next(Key key);
+  void on_all_asked(Key key);
   bool use(Key key, const EntryCopy& copy);
   void report_stuck();
   void end_attempt(Key key, bool resolved);

@@ -264,7 +264,39 @@ def test_a_single_node_names_the_queue_of_an_entry_that_it_cannot_decode(fleet):
     assert queue["messages_ready"] + queue["messages_unacknowledged"] == COUNT
 
 
-def lose_a_message_in_a_forced_recovery(fleet):
+@pytest.mark.slow
+def test_an_entry_from_before_a_forced_recovery_is_awaited_from_a_stopped_replica(fleet):
+    one, two, three = fleet.start(3, *SETTINGS, SECRET, "warren.queue_groups = 1")
+    small = publish_small(one)
+    for node in (two, three):
+        node.wipe()
+    one.says("have no majority")
+    one.ctl("force_recovery", "fleet")
+    for node in (two, three):
+        node.start()
+    one.at_rest(3)
+    for node in (one, two):
+        write_files(node)
+    three.kill()
+    for node in (one, two):
+        delete_entry(node.kill(), COUNT // 2)
+    two.start()
+    lead(one.start().ready(), "small")
+    with one.connect() as connection:
+        received = []
+        connection.channel().basic_consume("small", lambda *delivery: received.append(delivery[3]))
+
+        def wait_for(condition, what):
+            wait_until(lambda: connection.process_data_events() or condition(), what=what)
+
+        wait_for(lambda: "Affected: 1 messages of queue 'small'" in one.log() + two.log(),
+                 "the leader to wait for the entry")
+        three.start()
+        wait_for(lambda: len(received) >= COUNT, "all messages")
+    assert received == small
+
+
+def lose_a_message_in_a_forced_recovery(fleet, restarts_others=False):
     """Returns the remaining node, which has delivered all other messages."""
     one, *others = fleet.start(3, *SETTINGS, SECRET, "warren.queue_groups = 1")
     small = publish_small(one)
@@ -274,6 +306,10 @@ def lose_a_message_in_a_forced_recovery(fleet):
     delete_entry(one.kill(), COUNT // 2)
     one.starts_and_says("have no majority")
     one.ctl("force_recovery", "fleet")
+    if restarts_others:
+        for node in others:
+            node.start()
+        one.at_rest(3)
     with one.connect() as connection:
         deliveries = connection.channel().consume("small", inactivity_timeout=timing.HANG_S)
         received = [next(deliveries)[2] for _ in small[1:]]
@@ -281,8 +317,9 @@ def lose_a_message_in_a_forced_recovery(fleet):
     return one
 
 
-def test_an_entry_that_is_missing_since_before_a_forced_recovery_blocks_nothing(fleet):
-    lose_a_message_in_a_forced_recovery(fleet)
+@pytest.mark.parametrize("replicas", [1, 3])
+def test_an_entry_that_is_missing_since_before_a_forced_recovery_blocks_nothing(fleet, replicas):
+    lose_a_message_in_a_forced_recovery(fleet, restarts_others=replicas > 1)
 
 
 @pytest.mark.slow
