@@ -299,7 +299,14 @@ void Subscriber::end_cancelled(const std::string& tag, const Then<>& then) {
   delete_queues(client_.context().definitions(), {id}, true, deleted);
 }
 
+// A node without its routing lease may have missed a revocation.
 Result<void> Subscriber::get(std::string_view name, bool no_ack, const Then<bool>& then) {
+  if (!client_.work_budget().may_route()) {
+    client_.context().definitions().when_routable(sequencer_.wait(
+        "basic.get",
+        [this, name = std::string(name), no_ack, then] { return get(name, no_ack, then); }));
+    return {};
+  }
   return sequencer_.when_authorized("basic.get", [this, name = std::string(name), no_ack, then] {
     return try_get(name, no_ack, then);
   });
@@ -317,9 +324,17 @@ Result<void> Subscriber::try_get(std::string_view name, bool no_ack, const Then<
                 "memory is short, and this user holds too many unacknowledged messages: "
                 "acknowledge them before getting more");
   const GroupId group = (*queue)->group;
-  auto got = [this, group, id = (*queue)->id, no_ack,
-              then](const queue::GetReply& reply) -> Result<void> {
+  auto got = [this, group, id = (*queue)->id, name = (*queue)->name, no_ack, then,
+              checked = client_.login().permission_version()](
+                 const queue::GetReply& reply) -> Result<void> {
     if (reply.error) return std::unexpected(*reply.error);
+    // The answer may have taken as long as a network outage.
+    if (reply.delivery &&
+        (!client_.work_budget().may_route() ||
+         (client_.login().permission_version() != checked && !check_readable(id)))) {
+      ack_tracker_.give_back(group, *reply.delivery);
+      return get(name, no_ack, then);
+    }
     if (reply.delivery) {
       ack_tracker_.unacked().expect_within(ack_timeout(reply.delivery->queue, {}));
       deliverer_.take_got(reply, group, no_ack);

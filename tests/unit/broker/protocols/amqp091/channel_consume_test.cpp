@@ -67,6 +67,38 @@ TEST_F(Consume, WithoutALeaseDeliveriesWaitUntilThePermissionsAreChecked) {
   EXPECT_EQ(ready("lost"), 1u);
 }
 
+TEST_F(Consume, WithoutALeaseAGetWaits) {
+  Client client(port());
+  open(client, 1);
+  client.sync(1);
+  door_.run([&] { door_.set_routable(false); });
+  client.send(1, amqp::BasicGet{0, "q", false});
+  EXPECT_FALSE(client.read_frame(50));
+  door_.run([&] { door_.set_routable(true); });
+  EXPECT_FALSE(client.expect<amqp::BasicGetOk>(1).redelivered);
+}
+
+TEST_F(Consume, AGetThatIsAnsweredAfterARevocationRequeuesItsMessage) {
+  door_.run([&] {
+    door_.apply(catalog::PutUser{"limited", "x", "x", {}});
+    door_.apply(catalog::PutPermission{"/", "limited", ".*", ".*", ".*"});
+  });
+  Client client(port());
+  client.open(0, "limited");
+  client.declare(1, "q");
+  client.open_channel(2);
+  door_.run([&] { door_.hold_outcomes = true; });
+  client.publish(1, "", "q", "secret");
+  client.send(1, amqp::BasicGet{0, "q", false});  // it waits for the outcome of the publish
+  client.sync(2);
+  door_.run([&] {
+    door_.apply(catalog::PutPermission{"/", "limited", ".*", ".*", ""});
+    door_.release_outcomes();
+  });
+  EXPECT_EQ(client.expect<amqp::ChannelClose>(1).reply_code, 403);
+  EXPECT_EQ(ready("q"), 1u);
+}
+
 TEST_F(Consume, AFewDeliveriesAreReportedWithoutWaitingForTheTick) {
   settings_.tick = Milliseconds(60'000);
   Client client(port());
