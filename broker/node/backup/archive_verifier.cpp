@@ -64,10 +64,9 @@ Result<http::Verification> ArchiveVerifier::start(std::string url,
                     ": wait until that ends, or run 'warrenctl verify_archive --cancel'");
   auto opened = open_bucket_(url);
   if (!opened) return std::unexpected(opened.error());
-  std::random_device random;
-  latest_ = {.id = std::uniform_int_distribution<std::uint64_t>()(random), .url = std::move(url)};
-  thread_ = std::jthread(
-      [this, inner = *std::move(opened), until_ms](const std::stop_token& stop) mutable {
+  stop_ = std::stop_source();
+  thread_ = storage::Thread::start(
+      [this, inner = *std::move(opened), until_ms, stop = stop_.get_token()]() mutable {
         pthread_setname_np(pthread_self(), "verify archive");
         // The bucket is closed before finish(), because the next start() joins this thread.
         auto stoppable = std::make_unique<StoppableBucket>(std::move(inner), stop);
@@ -75,6 +74,11 @@ Result<http::Verification> ArchiveVerifier::start(std::string url,
         stoppable.reset();
         finish(result, stop.stop_requested());
       });
+  if (!thread_)
+    return fail(ReplyCode::resource_error,
+                "no thread can be started: raise the limit of processes");
+  std::random_device random;
+  latest_ = {.id = std::uniform_int_distribution<std::uint64_t>()(random), .url = std::move(url)};
   return *latest_;
 }
 
@@ -86,7 +90,7 @@ std::optional<http::Verification> ArchiveVerifier::latest() const {
 bool ArchiveVerifier::cancel() {
   std::unique_lock lock(mutex_);
   if (!is_running()) return false;
-  std::stop_source source = thread_.get_stop_source();
+  std::stop_source source = stop_;
   lock.unlock();  // the stop runs the callbacks of the open requests
   source.request_stop();
   return true;

@@ -7,12 +7,13 @@
 #include <functional>
 #include <mutex>
 #include <optional>
+#include <stop_token>
 #include <string>
-#include <thread>
 #include <utility>
 
 #include "broker/bucket/bucket.h"
 #include "broker/protocols/http/backup/archive_control.h"
+#include "storage/thread/thread.h"
 
 namespace warren {
 
@@ -23,6 +24,7 @@ class ArchiveVerifier {
 
   explicit ArchiveVerifier(bucket::OpenBucket open_bucket, OnVerified on_verified = nullptr)
       : on_verified_(std::move(on_verified)), open_bucket_(std::move(open_bucket)) {}
+  ~ArchiveVerifier() { stop_.request_stop(); }
 
   // As in http::ArchiveControl.
   Result<http::Verification> start(std::string url, std::optional<std::uint64_t> until_ms);
@@ -39,7 +41,8 @@ class ArchiveVerifier {
   const bucket::OpenBucket open_bucket_;
   mutable std::mutex mutex_;
   std::optional<http::Verification> latest_;
-  std::jthread thread_;  // last, because it uses the other fields
+  std::stop_source stop_;   // of the latest verification
+  storage::Thread thread_;  // last, because it uses the other fields
 };
 
 }  // namespace warren

@@ -10,6 +10,8 @@
 #include <memory>
 #include <vector>
 
+#include "tests/support/no_new_threads.h"
+
 namespace warren {
 namespace {
 
@@ -71,6 +73,12 @@ TEST_F(Verifier, StartsNothingForAWrongUrl) {
   EXPECT_EQ(verifier->start("wrong", {}).error().text, "not a URL");
   EXPECT_FALSE(verifier->latest());
   EXPECT_FALSE(verifier->cancel());
+}
+
+TEST_F(Verifier, RefusesWhileNoThreadCanBeStarted) {
+  const NoNewThreads limit;
+  EXPECT_THAT(verifier->start("silent", {}).error().text, testing::HasSubstr("no thread"));
+  EXPECT_FALSE(verifier->latest());
 }
 
 TEST_F(Verifier, ReportsTheBucketsErrorAndCanRunAgain) {
