@@ -164,6 +164,9 @@ def lose_and_restore(fleet: Fleet, url: str, seed: int) -> None:
           f"confirmed operations are restored, and the last {lost_ms - moment_ms} ms are lost")
     if seed % 5 == 0:
         until_ms = random.randint(first_ms, moment_ms)
+        for gap in node.rows("verify_archive", url)["gaps"]:  # a stall of 5 s leaves one
+            if gap["from_ms"] < until_ms < gap["to_ms"]:
+                until_ms = gap["to_ms"]
         earlier_ms = archiving.restore(node.wipe(), url, until_ms)
         assert first_ms <= earlier_ms <= until_ms
         check(node, journal, earlier_ms)

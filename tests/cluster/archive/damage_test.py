@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import archiving
 import pytest
+import timing
 from archiving import REFUSED, refusal
 from catching_up import MIB, publish
 from fleet import Fleet, Node
@@ -31,16 +32,25 @@ class Archives:
 def archives(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Archives]:
     root = tmp_path_factory.mktemp("archives")
 
-    def write(node: Node, name: str) -> None:
+    def write(node: Node, name: str) -> list[pathlib.Path]:
+        """Returns the states and bases beyond the first of their groups. A stall of 10 s causes
+        them, and the largest object may then not be needed."""
+        for earlier in node.data, root / name:
+            shutil.rmtree(earlier, ignore_errors=True)
         publish(node.start().ready(), "early", "quorum", 1, MIB)
         archiving.start_with_bases(node, root / name)
         publish(node, "late", "quorum", 1, 2 * MIB)  # the log before the bases is not needed
         archiving.await_moment(node)
         node.kill()
+        return [later for kind in ("bases", "states") for group in root.glob(f"{name}/*/{kind}/*")
+                for later in sorted(group.iterdir())[1:]]
+
+    def write_once(node: Node, name: str) -> None:
+        assert timing.repeat_after_stall(lambda: write(node, name), bool) == []
 
     with Fleet(root) as fleet:
         with ThreadPoolExecutor() as pool:
-            list(pool.map(write, fleet.nodes, ("own", "foreign")))
+            list(pool.map(write_once, fleet.nodes, ("own", "foreign")))
         yield Archives(root / "own", root / "foreign", fleet.nodes[2].start().ready())
     shutil.rmtree(root)
 

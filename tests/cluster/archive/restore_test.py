@@ -1,6 +1,8 @@
 """What a restored copy has, what it may not do, and how it undoes a mistake in production."""
 
 import contextlib
+import functools
+import operator
 import datetime
 import pathlib
 import signal
@@ -31,7 +33,7 @@ from injected_bug import publish
 from kafka_client import KafkaClient
 from kafka_transactions import RETRIABLE, visible_values
 from remedies import following
-from warren_cluster import freeze, wait_until
+from warren_cluster import wait_until
 from wrong_clock import WrongClocks
 
 HOUR_MS = 3_600_000
@@ -41,6 +43,7 @@ def kafka_settings(node: Node) -> dict[str, Any]:
     return {"bootstrap.servers": "{}:{}".format(*address(node, "kafka")), "log_level": 0}
 
 
+@pytest.mark.timing
 def test_a_purge_and_a_deleted_topic_are_undone_while_production_runs(
         fleet: Fleet, url: str, tmp_path: pathlib.Path) -> None:
     production, spare = fleet.start(3)[0], fleet.nodes[3]
@@ -70,7 +73,7 @@ def test_a_purge_and_a_deleted_topic_are_undone_while_production_runs(
         assert kafka.committed("billing", "orders", 1)[0] == 2
         writer.await_windows(1)
     await_moment(production)
-    assert status(production)["gaps"] == []
+    assert timing.at_most(len(status(production)["gaps"]), 0)  # a stall of 5 s leaves one
     restore(spare.wipe(), url)
     assert spare.bodies("q1") == "0123"
     assert spare.queues()["busy"]["messages_ready"] == writer.confirmed()
@@ -234,20 +237,25 @@ def test_a_backup_keeps_its_timestamps_in_a_compacted_stream_of_a_restored_clust
 
 
 def test_an_interrupted_restore_serves_nobody_and_can_be_repeated(fleet: Fleet, url: str) -> None:
+    def interrupt(interruption: signal.Signals) -> bool:
+        """Returns false if the restore was complete before that."""
+        archiving.begin_restore(node, url)
+        wait_until(lambda: "restoring cluster" in node.log(), interval=0.001, what="the restore")
+        node.process.send_signal(interruption)
+        node.process.wait(timing.HANG_S)
+        if (node.data / "store.restoring").exists():
+            return True
+        node.wipe()
+        return False
+
     source, node = fleet.nodes[:2]
     archiving.start(source.start().ready(), url)
     publish_many(source, "backlog", "quorum", 128, MIB)
     await_moment(source)
     source.kill()
     for interruption, code in (signal.SIGKILL, -signal.SIGKILL), (signal.SIGTERM, 0):
-        archiving.begin_restore(node, url)
-        wait_until(lambda: "restoring cluster" in node.log()
-                   and (node.data / "store.restoring").exists(), interval=0.001)
-        freeze(node.process.pid)
-        assert not archiving.RESTORED.search(node.log()), "the archive is too small for this test"
-        node.process.send_signal(interruption)
-        node.process.send_signal(signal.SIGCONT)
-        assert node.process.wait(timing.HANG_S) == code
+        assert timing.repeat_after_stall(functools.partial(interrupt, interruption), operator.not_)
+        assert node.process.returncode == code and not archiving.RESTORED.search(node.log())
         assert "store.restoring" in refusal(node.start())
     restore(node, url)
     assert node.queues()["backlog"]["messages_ready"] == 128

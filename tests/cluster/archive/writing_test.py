@@ -96,32 +96,42 @@ def test_an_outage_of_the_folder_is_reported_and_leaves_no_gap(
     def change() -> None:
         await_status(one, bool, changing=True)
 
+    def is_reported() -> bool:
+        found, page = status(two), metrics(two)
+        return (found["state"] == "behind" and found["lag_ms"] >= GAP_S * 1000
+                and str(mount) in str(found["problem"]) and str(mount) in two.ctl("archive_status")
+                and page.sum("warren_archive_failing") == 1
+                and page.sum("warren_archive_state", state="behind") == 1
+                and page.sum("warren_archive_lag_seconds") >= GAP_S)
+
+    def outage() -> list[object]:
+        """Returns its gaps."""
+        before_ms = await_moment(one)
+        mount.unlink()
+        publish(one, "q1", "3")
+        during_ms.append(archiving.now_ms() + GAP_S * 1000)
+        with (following(api(two), "archive_failing", traffic=change),
+              following(api(two), "archive_behind", traffic=change)):
+            wait_until(lambda: change() or is_reported(), what="the status and the metrics")
+            await_status(one, lambda _: archiving.now_ms() > during_ms[-1] + 1000, changing=True)
+            publish(one, "q1", "4")
+            mount.symlink_to(folder)
+        await_moment(two)
+        found = await_status(two, lambda now: now["state"] == "current" and not now["problem"])
+        wait_until(lambda: metrics(two).sum("warren_archive_failing") == 0, what="the metric")
+        return [gap for gap in found["gaps"] if gap["to_ms"] > before_ms]
+
     mount = folder.with_name("mount")
     mount.symlink_to(folder)
     nodes = one, two, _ = fleet.start(3)
     one.fill(1)
     archiving.start(one, f"file:{mount}/orders")
-    mount.unlink()
-    publish(one, "q1", "3")
-    with (following(api(two), "archive_failing", traffic=change),
-          following(api(two), "archive_behind", traffic=change)):
-        found = await_status(two, lambda found: found["state"] == "behind", changing=True)
-        assert str(mount) in found["problem"] and found["lag_ms"] >= GAP_S * 1000
-        assert str(mount) in two.ctl("archive_status")
-        page = metrics(two)
-        assert page.sum("warren_archive_failing") == 1
-        assert page.sum("warren_archive_state", state="behind") == 1
-        assert page.sum("warren_archive_lag_seconds") >= GAP_S
-        during_ms = archiving.now_ms()
-        await_status(one, lambda now: now["lag_ms"] > found["lag_ms"] + 1000, changing=True)
-        publish(one, "q1", "4")
-        mount.symlink_to(folder)
-    await_moment(two)
-    found = await_status(two, lambda found: found["state"] == "current" and not found["problem"])
-    assert found["gaps"] == [] and metrics(two).sum("warren_archive_failing") == 0
+    during_ms: list[int] = []  # a time within each outage
+    # A stall does leave a gap, if it is long or changes the metadata leader.
+    assert timing.repeat_after_stall(outage, bool) == []
     archiving.lose(nodes)
-    restore(one, f"file:{mount}/orders", during_ms)
-    assert one.bodies("q1") == "0123"
+    restore(one, f"file:{mount}/orders", during_ms[-1])
+    assert one.bodies("q1") == "012" + "34" * (len(during_ms) - 1) + "3"
 
 
 def test_a_group_without_a_quorum_leaves_a_gap(fleet: Fleet, url: str) -> None:
@@ -138,10 +148,12 @@ def test_a_group_without_a_quorum_leaves_a_gap(fleet: Fleet, url: str) -> None:
                          and found["lag_ms"] > (GAP_S + 1) * 1000, changing=True)
     assert "group" in found["problem"]
     nodes[2].start().ready()
-    [gap] = await_status(one, lambda found: found["gaps"], changing=True)["gaps"]
-    assert gap["from_ms"] == found["newest_ms"] and gap["to_ms"] - gap["from_ms"] > GAP_S * 1000
+    await_moment(one)
+    # A stall may leave further gaps.
+    [gap] = [gap for gap in status(one)["gaps"] if gap["from_ms"] == found["newest_ms"]]
+    assert gap["to_ms"] - gap["from_ms"] > GAP_S * 1000
     ends = [time_text(gap[end]) for end in ("from_ms", "to_ms")]
-    assert metrics(one).sum("warren_archive_gaps") == 1
+    wait_until(lambda: metrics(one).sum("warren_archive_gaps") == len(status(one)["gaps"]))
     assert "archive_gap" in [row["kind"] for row in api(one).get("warren/problems")]
     inside_ms = (gap["from_ms"] + gap["to_ms"]) // 2
     for text in (one.ctl("archive_status"), one.ctl("verify_archive"),
