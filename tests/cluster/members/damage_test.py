@@ -1,5 +1,6 @@
 """A file of the store is damaged: the node goes on, and repairs it."""
 
+import contextlib
 import ctypes
 import datetime
 import json
@@ -183,14 +184,27 @@ def test_the_scrub_and_the_audit_continue_after_a_kill(fleet):
     use_stream(node, "--consumers", 0, "--confirm", 100, rows=3000, size=SIZE)
     publish(node, "late")
 
-    def have_passed_the_first_entries():
-        files = [node.data / "store/warren-scrub", *node.data.glob("store/warren-audit-?")]
-        positions = [file.read_text().split() for file in files if file.exists()]
-        return sum(group == "1" and int(index) > 15 for _, group, index, _ in positions) == 2
+    def files():
+        return [*node.data.glob("store/warren-scrub"), *node.data.glob("store/warren-audit-?")]
 
-    write_files(node)
-    wait_until(have_passed_the_first_entries, what="both positions to be saved")
-    node.kill()
+    def have_passed_the_first_entries():
+        with contextlib.suppress(FileNotFoundError):  # the end of a pass deletes its position
+            positions = [file.read_text().split() for file in files()]
+            return sum(group == "1" and int(index) > 15 for _, group, index, _ in positions) == 2
+        return False
+
+    def kill_during_both_passes():
+        node.kill()
+        for file in files():
+            file.unlink()
+        node.start().ready()
+        wait_until(lambda: have_passed_the_first_entries() or counters(node.port + 10020)[
+            "warren_store_scrubbed_bytes_total"] > (3000 + COUNT) * SIZE, what="both positions")
+        node.kill()
+        return have_passed_the_first_entries()
+
+    # The scrub saves its position only 2 s before the end of its pass.
+    assert timing.repeat_after_stall(kill_during_both_passes, lambda was_in_time: not was_in_time)
     # The space reclaimer would find damage in the first entry, which is one of its samples.
     early, late = flip(node, "early", 10), flip(node, "late", 0)
     node.start()

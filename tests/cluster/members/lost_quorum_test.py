@@ -6,7 +6,7 @@ import time
 import pika
 import pytest
 from fleet import wait_until
-from management import Management
+from management import NO_QUORUM, Management
 from released_streams_test import stream_settings
 from stream_cluster import STREAM_OFFSET
 from stream_peer import Code, StreamPeer
@@ -62,8 +62,8 @@ def test_a_change_that_is_refused_without_a_quorum_never_takes_effect(fleet):
             ("DELETE", "vhosts/%2F", None), ("DELETE", "users/guest", None),
             ("PUT", "policies/%2F/short", {"pattern": "", "definition": {"max-length": 1}})):
         answer = api.ask(method, path, body)
-        assert answer.status == 503 and "nothing was changed" in str(answer.body), path
-    assert "nothing was changed" in node.ctl("purge_queue", "q3", code=69)
+        assert answer.status == 503 and NO_QUORUM in str(answer.body), path
+    assert NO_QUORUM in node.ctl("purge_queue", "q3", code=69)
     node.ctl("set_log_level", "info")
     for other in others:
         other.start()
