@@ -228,6 +228,31 @@ def test_a_policy_of_mirrors_still_keeps_a_lower_one_away(warren: Management) ->
     assert effective() == [set(), set(), {"max-length"}]
 
 
+@pytest.mark.parametrize("of_operator", [False, True])
+@pytest.mark.parametrize("scope", ["queues", "quorum_queues"])
+@pytest.mark.parametrize("limit", [{"message-ttl": 60_000}, {"max-length-bytes": 1000}, {}])
+def test_a_policy_of_mirrors_reaches_no_quorum_queue_or_stream(
+        warren: Management, of_operator: bool, scope: str, limit: dict[str, int]) -> None:
+    def policy(name: str, priority: int, apply_to: str, keys: object) -> dict[str, object]:
+        value = {"pattern": "", "priority": priority, "apply-to": apply_to, "definition": keys}
+        return here | {"name": name} | (
+            {"component": "operator_policy", "value": value} if of_operator else value)
+
+    here = {"vhost": "narrowed"}
+    warren.do("POST", "definitions", {
+        "vhosts": [{"name": "narrowed"}],
+        "queues": [here | {"name": kind, "arguments": {"x-queue-type": kind}}
+                   for kind in ("classic", "quorum", "stream")],
+        "parameters" if of_operator else "policies": [
+            policy("ha", 1, scope, {"ha-mode": "all"} | limit),
+            policy("lower", 0, "queues", {"max-length-bytes": 10**9})]})
+    applied = {row["name"]: row["operator_policy" if of_operator else "policy"]
+               for row in warren.get("queues/narrowed")}
+    warren.do("DELETE", "vhosts/narrowed")
+    assert applied == {"classic": "ha" if scope == "queues" else "lower",
+                       "quorum": "lower", "stream": "lower"}
+
+
 def test_users_as_other_releases_and_tools_write_them(warren: Management) -> None:
     sha512 = base64.b64encode(b"salt" + hashlib.sha512(b"saltsecret").digest()).decode()
     rights = {"configure": "^a", "write": "", "read": ""}

@@ -58,6 +58,11 @@ bool is_mirroring_key(std::string_view setting) {
   return setting.starts_with("ha-") || setting == "queue-master-locator";
 }
 
+// RabbitMQ applies a policy with such a key to no quorum queue or stream.
+bool needs_classic_queue(std::string_view setting) {
+  return is_mirroring_key(setting) && setting != "ha-sync-batch-size";
+}
+
 // Tools that serialize their own structs write null for unset fields.
 json::object without_nulls(const json::object& entry) {
   json::object kept;
@@ -437,8 +442,6 @@ class Entry {
     }
     if (dropped.empty()) return true;
     const bool of_classic = std::ranges::any_of(dropped, is_mirroring_key);
-    const bool widens =
-        of_classic && !kept.empty() && json_util::text_at(policy, "apply-to") != "classic_queues";
     if (kept.empty() && has_other_policy(of_operator))
       kept = of_classic && !of_operator ? json::object{{"queue-mode", "default"}}
                                         : json::object{{"queue-version", 2}};
@@ -446,14 +449,31 @@ class Entry {
     if (of_classic) reasons.emplace_back("every durable queue is replicated");
     if (!std::ranges::all_of(dropped, is_mirroring_key))
       reasons.emplace_back("federation has no such key");
-    out_.warning = fmt::format("{} {}: {}{}",
-                               kept.empty() ? "ignored, because it has only" : "imported without",
-                               fmt::join(dropped, ", "), fmt::join(reasons, ", and "),
-                               widens ? ". It may now apply to quorum queues too: set apply-to to "
-                                        "classic_queues to prevent that"
-                                      : "");
+    out_.warning =
+        fmt::format("{} {}: {}", kept.empty() ? "ignored, because it has only" : "imported without",
+                    fmt::join(dropped, ", "), fmt::join(reasons, ", and "));
     *definition = kept;
-    return !kept.empty();
+    if (kept.empty()) return false;
+    return std::ranges::none_of(dropped, needs_classic_queue) ||
+           limit_to_classic_queues(policy, of_operator);
+  }
+
+  // Returns false if the policy would apply to nothing. queue-mode excludes the other types and
+  // still lets it apply to exchanges, but an operator policy cannot have that key.
+  bool limit_to_classic_queues(json::object& policy, bool of_operator) {
+    const std::string scope = json_util::text_at(policy, "apply-to");
+    if (scope == "classic_queues" || scope == "exchanges") return true;
+    if (of_operator && (scope == "quorum_queues" || scope == "streams")) {
+      out_.warning = "ignored: RabbitMQ applies a mirroring policy to no quorum queue or stream";
+      return false;
+    }
+    if (of_operator)
+      policy["apply-to"] = "classic_queues";
+    else
+      policy["definition"].get_object().emplace("queue-mode", "default");
+    out_.warning += fmt::format(". Its {} excludes quorum queues and streams, as these keys did",
+                                of_operator ? "apply-to" : "queue-mode");
+    return true;
   }
 
   // Does this entry's vhost have another policy, in the catalog or with a supported key in the
