@@ -184,6 +184,22 @@ def test_a_new_connection_ends_a_transaction_at_its_first_attempt(peer, topic, n
     assert used.call(END_TXN, 1, commit=commits, **identity(writer)).error in (REPEAT, 15)
 
 
+@pytest.mark.parametrize("commits", [True, False])
+def test_a_named_client_must_repeat_the_first_end_of_a_connection(peer, topic, name, commits):
+    """The network delays a commit or an abort until the next transaction is open."""
+    writer, abandoned = TransactionalProducer(peer(), name), peer(2)
+    abandoned.call(API_VERSIONS, 3)
+    writer.send(topic, 0, [b"first"])
+    writer.commit()
+    writer.send(topic, 0, [b"second"])
+    assert abandoned.call(END_TXN, 3, commit=commits, **identity(writer)).error in (REPEAT, 15)
+    writer.send(topic, 0, [b"third"])
+    writer.peer = peer(3)
+    writer.peer.call(API_VERSIONS, 3)
+    writer.commit()
+    await_values(writer.peer, topic, [b"first", b"second", b"third"])
+
+
 @pytest.mark.slow
 def test_a_commit_that_waits_for_a_frozen_node_does_not_end_the_next_transaction(
         cluster, peer, topic, name):

@@ -47,6 +47,7 @@ class Handshake {
   // True while credentials or a vhost are being checked.
   bool is_waiting() const { return authenticator_.is_waiting(); }
 
+  bool knows_software() const { return !software_name_.empty(); }  // from ApiVersions 3 or later
   void note_client_id(std::string_view id);
   void describe(service::ClientDescription& description) const;
 

@@ -2,6 +2,7 @@
 #include <functional>
 
 #include "broker/protocols/kafka/codec/messages/transactions.h"
+#include "broker/protocols/kafka/connection/handshake.h"
 #include "broker/protocols/kafka/freeze_watch.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
 #include "broker/protocols/kafka/handlers/transactions/producer_requests.h"
@@ -22,8 +23,10 @@ void answer_end(const Call<EndTxnRequest>& call, TransactionOutcome outcome) {
                .epoch = outcome.producer().epoch});
 }
 
-// A client may have given up a request that has waited in the socket of a frozen node.
-bool reads_requests_in_time(const ConnectionContext& context) {
+// The request may be one that its client has given up, so the client should repeat it. kafkajs,
+// which names no software, never does. Its request is trusted unless the node was frozen.
+bool may_end_unseen_transaction(const ConnectionContext& context) {
+  if (context.handshake->knows_software()) return false;
   const auto& watch = context.settings.node_parts.freeze_watch;
   return !watch || !watch->was_frozen(context.node().reactor().now());
 }
@@ -37,7 +40,7 @@ void send_end(const Call<EndTxnRequest>& call, ErrorCode error) {
   transactions.coordinator().end(
       producer_of(call.context(), call.request(), raises_epoch), call.request().commits,
       call.guard(std::bind_front(answer_end, call)),
-      [&context = call.context()] { return reads_requests_in_time(context); });
+      [&context = call.context()] { return may_end_unseen_transaction(context); });
 }
 
 }  // namespace
