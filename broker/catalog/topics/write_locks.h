@@ -1,14 +1,31 @@
-// The lock with which a restore stops all writes to a stream before it deletes it. It has no vhost,
-// and the stream's id as its name, so it does not apply to the stream that replaces it. Pure.
+// The locks that concern the writes of all protocols to one stream during a restore. They have no
+// vhost, and the stream's id in their names, so they do not apply to a later stream. Pure.
+// docs/internals/decisions/0063-leader-epochs.md.
 #pragma once
 
 #include <charconv>
 #include <string>
 
+#include "broker/catalog/arguments.h"
 #include "broker/catalog/topics/leader_epochs.h"
 
 namespace warren::catalog {
 
+// Lets a stream take new messages although its name is locked.
+inline RestoreLock write_permit(QueueId stream, const std::string& journal) {
+  return {"", "+" + std::to_string(stream.value), journal};
+}
+
+// True while a new message would take the offset of one that is still to be restored.
+inline bool awaits_restored_rows(const Snapshot& catalog, QueueId stream) {
+  if (catalog.topics().epochs.locks.empty()) return false;
+  const QueueInfo* info = catalog.queue(stream);
+  return info != nullptr && is_being_restored(catalog, info->vhost, info->name) &&
+         is_stream(info->arguments) &&
+         !is_being_restored(catalog, "", write_permit(stream, "").name);
+}
+
+// Stops all writes to a stream that the restore will delete.
 inline RestoreLock write_lock(QueueId stream, const std::string& journal) {
   return {"", std::to_string(stream.value), journal};
 }

@@ -20,7 +20,11 @@ class RestoreGuard {
   bool refuses(QueueId queue, const queue::Publish& publish) {
     if (publish.restored) [[unlikely]]
       return expires_at_once(queue, publish);
-    if (!has_locks_ || !catalog::has_write_lock(catalog_, queue)) return false;
+    if (!has_locks_) return false;
+    // A refused dead letter would be lost, so its sender holds it back instead.
+    const bool is_early =
+        !publish.content.dead_letter && catalog::awaits_restored_rows(catalog_, queue);
+    if (!is_early && !catalog::has_write_lock(catalog_, queue)) return false;
     const auto batch = stream_log::BatchHeader::decode(publish.content.native);
     return !batch || !batch->is_marker();
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/catalog/level_6.h"
+#include "broker/catalog/topics/write_locks.h"
 #include "broker/runtime/log.h"
 #include "broker/service/backend/prepared_check.h"
 
@@ -35,6 +36,13 @@ bool is_stored_by(const AddressedLetter::Target& target, const queue::Outcome& o
     return (outcome.value & queue::refusal_bit(id)) == 0;
   };
   return target.buries || (outcome.value != 0 && std::ranges::any_of(target.queues, has_accepted));
+}
+
+bool must_await_restore(const AddressedLetter& to, const catalog::Snapshot& catalog) {
+  for (const AddressedLetter::Target& target : to.targets)
+    for (const QueueId id : target.queues)
+      if (catalog::awaits_restored_rows(catalog, id)) return true;
+  return false;
 }
 
 }  // namespace
@@ -69,6 +77,11 @@ void DeadLetterWorker::start(Waiting letter) {
                            : address_letter(job, *definitions_.catalog(), definitions_.self());
   tell_cycles(job, to.cycles);
   if (to.targets.empty()) return answer(letter.source, first_answer(job, to));
+  if (must_await_restore(to, *definitions_.catalog())) {
+    queue_group::DeadLetterAnswer later = first_answer(job, to);
+    later.done = false;
+    return answer(letter.source, std::move(later));
+  }
   if (job.parts.empty()) return publish(letter, std::move(to), nullptr);
   const std::uint32_t number = last_upload_ + 1;
   last_upload_ += static_cast<std::uint32_t>(to.targets.size());

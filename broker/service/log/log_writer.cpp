@@ -9,6 +9,7 @@
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/policy/queue_settings.h"
+#include "broker/catalog/topics/leader_epochs.h"
 #include "broker/service/client.h"
 #include "broker/service/log/batch_sender.h"
 #include "broker/service/log/converter.h"
@@ -279,6 +280,12 @@ Error FrameWriter::error_of(const queue::Outcome& outcome) const {
                         "may or may not be stored; check that a quorum of its replicas is running",
                         name_, vhost)};
   const auto refusal = static_cast<stream_log::BatchRefusal>(outcome.value);
+  if (refusal == stream_log::BatchRefusal::not_a_log &&
+      catalog::is_being_restored(client_.context().catalog(), vhost, name_))
+    return {ReplyCode::internal_error,
+            fmt::format("stream '{}' in vhost '{}' is being restored; publish the messages again "
+                        "later",
+                        name_, vhost)};
   if (refusal == stream_log::BatchRefusal::not_a_log && !converts_)
     return {ReplyCode::content_too_large,
             fmt::format("stream '{}' in vhost '{}' refused the messages: {}", name_, vhost,

@@ -258,6 +258,37 @@ def test_a_resumed_restore_leaves_a_consumer_that_has_moved_on(source: Node,
     assert {row["consumer"]: row["offset"] for row in api.get(offsets)} == {"fast": 4, "slow": 2}
 
 
+def test_no_new_message_takes_the_offset_of_a_restored_one(source: Node, folder: Path) -> None:
+    """The publisher and the dead letter reach the stream without its bindings."""
+    api, confirmed = Management(source.port + 1), []
+    restore = ["--queue=super-0", "--to-queue=filled", folder]
+
+    def has_stream(*_: str) -> bool:
+        return api.ask("GET", "queues/%2F/filled").status == 200
+
+    def publish(*_: str) -> bool:
+        with contextlib.suppress(pika.exceptions.NackError):
+            channel.basic_publish("", "filled", b"new")
+            confirmed.append(b"new")
+        return False
+
+    with channel_at(source.port) as channel:
+        channel.queue_declare("dying", exclusive=True, arguments={
+            "x-message-ttl": 0, "x-dead-letter-exchange": "",
+            "x-dead-letter-routing-key": "filled"})
+        assert restore_through_proxy(api.port, restore, has_stream)[0] < 0
+        channel.basic_publish("", "dying", b"dead")
+        code, output = restore_through_proxy(api.port, restore, publish)
+        assert code == 0, output
+        assert len(confirmed) > 1, "it must take messages before the restore's last request"
+        channel.basic_qos(prefetch_count=100)
+        records = channel.consume("filled", arguments={"x-stream-offset": "first"},
+                                  inactivity_timeout=timing.HANG_S)
+        bodies = [next(records)[2] for _ in range(6 + len(confirmed))]
+    assert bodies[:5] == [b"%d" % number for number in range(5)]
+    assert sorted(bodies[5:]) == [b"dead", *confirmed]
+
+
 def test_a_restore_is_not_resumed_after_another_one(source: Node, folder: Path) -> None:
     api = Management(source.port + 1)
     whole = ["--vhost=/", "--to-vhost=twice", folder]

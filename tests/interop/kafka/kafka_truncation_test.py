@@ -183,7 +183,7 @@ def test_messages_that_arrive_during_a_restore_belong_to_the_new_epoch(cluster, 
     api, journal = Management(cluster.port(1) + HTTP_OFFSET), "warren/backup/restore/journals/test"
     names = [{"vhost": "/", "name": f"{name}-0"}]
     api.do("PUT", journal, {})
-    api.do("POST", f"{journal}/locks", {"names": names, "saved_epoch": 0})
+    api.do("POST", f"{journal}/locks", {"names": names, "writable": names, "saved_epoch": 0})
     with cluster.connect(1) as connection:
         channel = connection.channel()
         channel.confirm_delivery()

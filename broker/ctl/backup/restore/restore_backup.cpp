@@ -269,6 +269,10 @@ class RestoreRun {
   Checked<> write() {
     if (auto done = journal_.write(entry_); !done) return done;
     if (auto done = write_settings(); !done) return done;
+    // The streams of a topic that makes way get no restored rows.
+    if (entry_.replaces_topic && !entry_.has_made_way)
+      if (auto done = permit_writes(options_, journal_, truncated_streams(plan_)); !done)
+        return done;
     if (auto done = lock_topics(options_, journal_, plan_); !done) return done;
     if (entry_.replaces_topic)
       if (auto done = make_way(); !done) return done;
@@ -327,6 +331,7 @@ class RestoreRun {
     if (done) done = definitions_.write_queues();
     if (done && is_first) say(options_, "Restoring the messages");
     if (done) done = messages.write(Stage::streams);
+    if (done) done = permit_writes(options_, journal_, truncated_streams(plan_));
     if (done) done = definitions_.write_bindings();
     for (const Stage stage : {Stage::histories, Stage::queues, Stage::delayed, Stage::secondaries})
       if (done) done = messages.write(stage);
@@ -362,7 +367,8 @@ class RestoreRun {
                                           : "start a new cluster and run it again";
     const bool has_locks = !must_start_over && !truncated_streams(plan_).empty();
     const char* locks =
-        has_locks ? ". Kafka's clients cannot use its topics until then, or until you add --abandon"
+        has_locks ? ". Its streams and topics may refuse clients until then, or until you add "
+                    "--abandon"
                   : "";
     return std::unexpected(Failure{
         .text = fmt::format("{}. The restore is incomplete: {}{}", cause.text, advice, locks),

@@ -14,10 +14,10 @@ namespace json = boost::json;
 constexpr std::size_t locked_names_per_request = 256;
 
 Checked<> post_names(const Options& options, const std::string& path, json::object body,
-                     const json::array& names) {
+                     const json::array& names, const char* member = "names") {
   for (std::size_t first = 0; first < names.size(); first += locked_names_per_request) {
     const std::size_t end = std::min(names.size(), first + locked_names_per_request);
-    body["names"] = json::array(names.begin() + first, names.begin() + end);
+    body[member] = json::array(names.begin() + first, names.begin() + end);
     const auto reply = call_node(options, {"POST", path, json::serialize(body)});
     if (!reply) return std::unexpected(reply.error());
     body.erase("saved_epoch");  // only the first request begins an epoch
@@ -30,6 +30,11 @@ Checked<> post_names(const Options& options, const std::string& path, json::obje
 Checked<> lock_names(const Options& options, const RestoreJournal& journal,
                      const json::array& names) {
   return post_names(options, journal.path() + "/locks", {}, names);
+}
+
+Checked<> permit_writes(const Options& options, const RestoreJournal& journal,
+                        const json::array& names) {
+  return post_names(options, journal.path() + "/locks", {}, names, "writable");
 }
 
 json::array truncated_streams(const RestorePlan& plan) {

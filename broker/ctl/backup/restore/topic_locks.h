@@ -1,5 +1,5 @@
-// Keeps Kafka's clients away from the topics that a restore writes, and then raises their leader
-// epochs. Blocking. docs/internals/decisions/0063-leader-epochs.md.
+// Keeps clients away from the topics and streams that a restore writes, and then raises their
+// leader epochs. Blocking. docs/internals/decisions/0063-leader-epochs.md.
 #pragma once
 
 #include <boost/json/array.hpp>
@@ -13,6 +13,9 @@ namespace warren::ctl::backup {
 // journal.
 Checked<> lock_names(const Options& options, const RestoreJournal& journal,
                      const boost::json::array& names);
+// The streams that have these names now accept all protocols but Kafka's, even while locked.
+Checked<> permit_writes(const Options& options, const RestoreJournal& journal,
+                        const boost::json::array& names);
 
 // The streams whose offsets the plan brings back. A restore that appends truncates nothing.
 boost::json::array truncated_streams(const RestorePlan& plan);

@@ -38,7 +38,8 @@ class TopicReplacement {
     names.emplace_back(named(copy_name_));
     for (const std::string& stream : streams_of(topic_))
       names.emplace_back(named(stream));
-    Checked<> done = lock_names(options_, journal, names);
+    Checked<> done = permit_writes(options_, journal, names);
+    if (done) done = lock_names(options_, journal, names);
     // A transaction that committed later would lack its records in the copy.
     if (done) done = stop("transactions");
     if (done && earlier_copy.is_object()) done = remove(earlier_copy);

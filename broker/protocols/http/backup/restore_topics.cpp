@@ -58,15 +58,22 @@ std::uint32_t epoch_number_at(json_util::ObjectView row, const char* member) {
       std::clamp<std::int64_t>(json_util::integer_at(row, member), 0, INT32_MAX));
 }
 
-// The body has "names", each with a vhost and a name. "saved_epoch" begins a new epoch.
+// The body has "names", each with a vhost and a name. "saved_epoch" begins a new epoch. "writable"
+// has the names of streams that may take new messages.
 awaitable<Response> lock_for_restore(Context& context, Request request) {
   const auto body = epoch_request_of(context, request);
   if (!body) co_return body.error();
   catalog::LockForRestore command{.saved_epoch = epoch_number_at(*body, "saved_epoch")};
   if (body->contains("saved_epoch")) command.time = Stamp(runtime::wall_ms_now());
+  const std::string journal = catalog::restore_journal_prefix + request.at("key");
   for (const json::value& row : json_util::items_at(*body, "names"))
-    command.locks.push_back({json_util::text_at(row, "vhost"), json_util::text_at(row, "name"),
-                             catalog::restore_journal_prefix + request.at("key")});
+    command.locks.push_back(
+        {json_util::text_at(row, "vhost"), json_util::text_at(row, "name"), journal});
+  const auto now = context.catalog();
+  for (const json::value& row : json_util::items_at(*body, "writable"))
+    if (const catalog::QueueInfo* stream =
+            now->queue(json_util::text_at(row, "vhost"), json_util::text_at(row, "name")))
+      command.locks.push_back(catalog::write_permit(stream->id, journal));
   co_return co_await answer_change(context, request, std::move(command));
 }
 
