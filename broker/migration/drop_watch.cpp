@@ -31,6 +31,10 @@ std::uint64_t taken_from(const json::value& queue) {
   return sum_of(member(queue, "message_stats"), {"ack", "deliver_no_ack", "get_no_ack"});
 }
 
+std::uint64_t published_to(const json::value& queue) {
+  return sum_of(member(queue, "message_stats"), {"publish"});
+}
+
 // The migration itself polls auto-delete queues, and a RabbitMQ's empty quorum queues.
 std::uint64_t polls_of(const json::value& queue, bool is_rabbitmq) {
   const json::value& counters = member(queue, "message_stats");
@@ -61,8 +65,17 @@ std::int64_t missing_from(const json::value& queue, const LedgerRow& row, std::u
                           std::uint64_t present) {
   const std::uint64_t taken =
       std::max(taken_from(queue) + row.taken_uncounted, first_taken + row.taken);
-  return static_cast<std::int64_t>(sum_of(member(queue, "message_stats"), {"publish"}) - taken -
-                                   present);
+  return static_cast<std::int64_t>(published_to(queue) - taken - present);
+}
+
+// The messages that an emptied queue has got since it had `published`, and that the migration has
+// not taken. Rejections and lost counts from before then can add to `missing`, but not to these.
+std::int64_t unread_in(const json::value& queue, const LedgerRow& row,
+                       std::optional<std::uint64_t> published, std::int64_t missing) {
+  if (!row.drops.may_hide_ttls || !row.is_verified || !published) return 0;
+  const auto unread = static_cast<std::int64_t>(published_to(queue) - *published - row.taken -
+                                                row.at_source.value_or(0));
+  return std::max<std::int64_t>(std::min(unread, missing), 0);
 }
 
 }  // namespace
@@ -103,18 +116,20 @@ Outcome<> DropWatch::read_destination(const std::string& vhost) {
         sum_of(member(queue, "message_stats"), {"deliver_get", "get_empty"});
     if (!counters.first_reads) {
       counters.first_reads = reads;
-      counters.moved_earlier = std::max(sum_of(member(queue, "ledger"), {"received"}),
-                                        sum_of(member(queue, "message_stats"), {"publish"}));
+      counters.moved_earlier =
+          std::max(sum_of(member(queue, "ledger"), {"received"}), published_to(queue));
     }
+    // The migration itself has consumers only on expiring queues.
+    const bool shows_reader = flag_at(queue, "auto_delete") || row.drops.may_hide_ttls;
     row.readers.was_at_destination |=
-        reads > *counters.first_reads ||
-        (flag_at(queue, "auto_delete") && sum_of(queue, {"consumers"}) > 0);
+        reads > *counters.first_reads || (shows_reader && sum_of(queue, {"consumers"}) > 0);
   }
   return {};
 }
 
 // A drop counts against the migration once the queue's reader has switched.
 Outcome<> DropWatch::read_source(const std::string& vhost) {
+  const auto asked_at = std::chrono::steady_clock::now();
   const auto listed = list_counters(source_.api, vhost);
   if (!listed) return without_value(listed);
   for (const auto& [name, queue] : *listed) {
@@ -136,6 +151,14 @@ Outcome<> DropWatch::read_source(const std::string& vhost) {
     row.drops.count += drops;
     row.drops.suspect += row.readers.was_at_destination ? drops : 0;
     row.drops.has_history = counters.at_source > 0u;
+    if (!row.readers.was_at_destination || row.readers.is_at_source || has_polled) {
+      counters.switched_at.reset();
+      counters.published.reset();
+    } else if (!counters.switched_at) {
+      counters.switched_at = std::chrono::steady_clock::now();
+    } else if (!counters.published && asked_at > *counters.switched_at + reader_lag) {
+      counters.published = published_to(queue);
+    }
     if (counters.first_missing && row.readers.was_at_destination) continue;
     if (!counters.first_missing && row.taken == 0) counters.first_taken = taken_from(queue);
     const std::int64_t missing = std::max<std::int64_t>(
@@ -161,12 +184,17 @@ Outcome<bool> DropWatch::conclude(const std::string& vhost) {
     if (found == ledger_.end()) continue;
     LedgerRow& row = found->second;
     is_settled &= row.gone() == 0 || row.has_other_exits;  // a client may have polled just now
-    if (!row.drops.is_possible) continue;
     const Counters& counters = counters_[name];
     const std::int64_t missing =
         missing_from(queue, row, counters.first_taken, row.at_source.value_or(0));
     const std::int64_t first = counters.first_missing.value_or(0);
     const std::int64_t late = missing - std::min(counters.missing, counters.missing_before);
+    if (!row.drops.is_possible) {
+      row.drops.at_rabbitmq = row.drops.suspect_at_rabbitmq =
+          unread_in(queue, row, counters.published, late);
+      is_settled &= row.drops.at_rabbitmq == 0;
+      continue;
+    }
     const bool is_known = has_counters && missing >= 0 && (missing == 0 || late >= 0);
     row.drops.is_uncounted = !is_known;
     row.drops.at_rabbitmq = is_known ? std::max<std::int64_t>(missing - first, 0) : 0;

@@ -16,6 +16,8 @@
 
 namespace warren::migration {
 
+inline constexpr std::chrono::seconds reader_lag{7};  // of RabbitMQ's counters, and of reading them
+
 class DropWatch {
  public:
   struct Broker {
@@ -49,6 +51,10 @@ class DropWatch {
     // the reader switched. A reading under load is inexact.
     std::optional<std::int64_t> first_missing;
     std::int64_t missing = 0, missing_before = 0;
+    // Since when the queue has had a reader only at the destination, and the source's count of
+    // publishes once that includes all earlier ones.
+    std::optional<std::chrono::steady_clock::time_point> switched_at;
+    std::optional<std::uint64_t> published;
   };
 
   Outcome<> read_source(const std::string& vhost);

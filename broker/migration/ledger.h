@@ -25,6 +25,8 @@ struct Drops {
   std::uint64_t count = 0, suspect = 0, at_rabbitmq = 0, suspect_at_rabbitmq = 0;
   bool is_possible = false;    // the queue has a TTL or such a limit
   bool has_short_ttl = false;  // its messages can expire before a stopped application starts again
+  // It has no limit or expiry, but its messages may have TTLs that end before they are read.
+  bool may_hide_ttls = false;
   // After its reader had switched, the source's queue may have reached its TTL or its limit.
   bool was_late = false;
   // The same since an earlier run was interrupted, and whether the source may ever have dropped

@@ -23,7 +23,6 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::seconds short_round{3};
 constexpr std::chrono::seconds reload_interval{5}, quorum_patience{60};
-constexpr std::chrono::seconds reader_lag{7};  // of RabbitMQ's counters, and of reading them
 constexpr int max_rounds_without_progress = 3;
 
 class Migration {

@@ -4,6 +4,7 @@ caused that."""
 import signal
 import time
 
+import pika
 import pytest
 from house import TURN, Mover, Place
 from move_readers_test import LONG_TTL, TO_WORK, await_rounds
@@ -93,6 +94,39 @@ def test_drops_after_an_interrupted_run_are_reported_once(from_either):
         assert mover.output.count("after an earlier run was interrupted") == 2, mover.output
     with Mover(old, new, "--grace", "0") as mover:
         mover.succeeds()
+
+
+@pytest.mark.slow
+def test_messages_with_their_own_ttl_that_expire_unread_are_reported(from_either):
+    """A message that the reader rejects before it leaves the source is no drop."""
+    old, new = from_either
+    for queue, count in (("dated", 0), ("plain", 0), ("rejected", 3)):
+        fill(old, queue, count)
+    with old.channel() as client:
+        client.confirm_delivery()
+        held = client.consume("rejected")
+        tags = [next(held)[0].delivery_tag for _ in range(3)]
+        old.await_counted("rejected", "publish", 3)
+        with Mover(old, new, "--grace", "0") as mover:
+            mover.says(TURN)
+            with reader(new, "dated"), reader(new, "rejected") as take:
+                await_rounds(old, new)
+                for tag in tags:
+                    client.basic_reject(tag, requeue=False)
+                client.cancel()
+                # The command reads RabbitMQ's counters every 2 s, and lets them lag by 7 s.
+                for seconds in (0, 2, 9):
+                    time.sleep(seconds)
+                    await_rounds(old, new)
+                for _ in range(5):
+                    client.basic_publish("", "dated", b"", pika.BasicProperties(expiration="0"))
+                fill(old, "rejected", 1)
+                take(1)
+                old.await_counted("dated", "publish", 5)
+                old.await_counted("rejected", "publish", 4)
+                client.connection.close()
+                assert mover.end() == 65, mover.output
+    assert warned_of(mover) == {"dated"} and dropped(mover, old, "dated") == "5", mover.output
 
 
 def test_large_messages_that_overflow_a_limit_in_bytes_are_reported(places):
