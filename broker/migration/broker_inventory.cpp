@@ -4,6 +4,7 @@
 #include <array>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "broker/config/plugins/all_plugins.h"
 #include "broker/migration/definition_filter.h"
@@ -205,6 +206,19 @@ Outcome<> BrokerInventory::check_release(const Api& api) const {
       "{} is too old for a migration: upgrade all its nodes, then run 'warrenctl "
       "enable_feature_flag all'",
       api.name);
+}
+
+std::set<QueueName> queues_behind(const json::array& bindings,
+                                  const std::function<bool(const QueueName&)>& is_selected) {
+  std::set<QueueName> exchanges, queues;
+  for (bool has_grown = true; std::exchange(has_grown, false);)
+    for (const json::value& binding : bindings) {
+      const QueueName source{text_at(binding, "vhost"), text_at(binding, "source")};
+      if (!is_selected(source) && !exchanges.contains(source)) continue;
+      auto& reached = text_at(binding, "destination_type") == "queue" ? queues : exchanges;
+      has_grown |= reached.emplace(source.first, text_at(binding, "destination")).second;
+    }
+  return queues;
 }
 
 }  // namespace warren::migration

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -39,6 +41,10 @@ Outcome<json::value> export_definitions(const Api& api);
 // so that an import would give them the vhost's default type. `vhosts` holds the rows of
 // /api/vhosts.
 void add_vhost_details(json::object& definitions, const json::value& vhosts);
+
+// The queues that are bound to the selected exchanges, also through other exchanges.
+std::set<QueueName> queues_behind(const json::array& bindings,
+                                  const std::function<bool(const QueueName&)>& is_selected);
 
 // Returns a sentence for each thing that the clients of the source's plugins would miss.
 std::vector<std::string> protocol_warnings(const BrokerInventory& source,

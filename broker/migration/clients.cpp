@@ -37,14 +37,18 @@ Clients Clients::of(const json::value& statistics, const json::value& tracked,
       const std::string title =
           fmt::format("user '{}' at {}{}", text_at(row, "user"), name.substr(0, name.find(" -> ")),
                       label.empty() ? "" : fmt::format(" ({})", label));
-      if (properties.is_null())
+      if (properties.is_null()) {
         clients.unidentified.push_back(title);
-      else if (is_remote_link(name, properties) ||
-               (text_at(properties, "product") != "Warren" &&
-                !text_at(properties, "client_id").starts_with(migration_name)))
+      } else if (is_remote_link(name, properties) ||
+                 (text_at(properties, "product") != "Warren" &&
+                  !text_at(properties, "client_id").starts_with(migration_name))) {
         clients.known.push_back(title);
-      else
+        const std::string protocol = text_at(row, "protocol");
+        if (protocol.contains("AMQP 1") || protocol.contains("MQTT"))
+          clients.uncounted_in.insert(text_at(row, "vhost"));
+      } else {
         ++clients.identified_own;
+      }
     }
   return clients;
 }

@@ -78,6 +78,22 @@ std::int64_t unread_in(const json::value& queue, const LedgerRow& row,
   return std::max<std::int64_t>(std::min(unread, missing), 0);
 }
 
+// The queues of a vhost that dead letters may reach, whatever the bindings' keys.
+Outcome<std::set<QueueName>> dead_letter_targets(DropWatch::Broker broker,
+                                                 const std::string& vhost) {
+  const Outcome<json::value> rows = list_queues(broker.api, vhost);
+  if (!rows) return std::unexpected(rows.error());
+  std::set<QueueName> exchanges, queues;
+  for (const json::value& row : items_of(*rows)) {
+    const auto [exchange, key] = Queue::of(row).dead_letter_route;
+    if (exchange) exchanges.emplace(vhost, *exchange);
+    if (exchange == "" && key) queues.emplace(vhost, *key);
+  }
+  queues.merge(queues_behind(items_of(member(broker.inventory.definitions, "bindings")),
+                             [&](const QueueName& one) { return exchanges.contains(one); }));
+  return queues;
+}
+
 }  // namespace
 
 Outcome<> DropWatch::update(const std::string& vhost) {
@@ -178,6 +194,12 @@ Outcome<bool> DropWatch::conclude(const std::string& vhost) {
   if (!listed) return std::unexpected(listed.error());
   const bool has_counters = !flag_at(source_.inventory.overview, "disable_stats") &&
                             text_at(source_.inventory.overview, "rates_mode") != "none";
+  // A queue without counted publishes is idle, unless uncounted ones can reach it.
+  std::optional<Outcome<std::set<QueueName>>> targets;
+  const auto may_get_uncounted = [&](const QueueName& name) {
+    if (!targets) targets = dead_letter_targets(source_, vhost);
+    return uncounted_in_.contains(vhost) || !*targets || (*targets)->contains(name);
+  };
   bool is_settled = true;
   for (const auto& [name, queue] : *listed) {
     const auto found = ledger_.find(name);
@@ -195,7 +217,9 @@ Outcome<bool> DropWatch::conclude(const std::string& vhost) {
       is_settled &= row.drops.at_rabbitmq == 0;
       continue;
     }
-    const bool is_known = has_counters && missing >= 0 && (missing == 0 || late >= 0);
+    const bool is_known =
+        has_counters && missing >= 0 && (missing == 0 || late >= 0) &&
+        !(row.drops.was_late && published_to(queue) == 0 && may_get_uncounted(name));
     row.drops.is_uncounted = !is_known;
     row.drops.at_rabbitmq = is_known ? std::max<std::int64_t>(missing - first, 0) : 0;
     row.drops.suspect_at_rabbitmq =

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "broker/migration/api.h"
@@ -34,6 +35,10 @@ class DropWatch {
   // RabbitMQ's counters add up only once its queues are at rest, so they are judged at the end.
   // Returns whether the result holds even if they lag.
   Outcome<bool> conclude(const std::string& vhost);
+  // See Clients::uncounted_in.
+  void add_uncounted_clients(const std::set<std::string>& vhosts) {
+    uncounted_in_.insert(vhosts.begin(), vhosts.end());
+  }
   // When the source's statistics last showed a reader that the destination has not seen.
   std::chrono::steady_clock::time_point last_use() const { return last_use_; }
 
@@ -65,6 +70,7 @@ class DropWatch {
   std::map<QueueName, Counters> counters_;
   std::map<std::string, std::chrono::steady_clock::time_point> next_reading_;  // by vhost
   std::chrono::steady_clock::time_point last_use_;
+  std::set<std::string> uncounted_in_;
 };
 
 }  // namespace warren::migration

@@ -299,6 +299,7 @@ class Migration {
     const Outcome<Clients> clients = list_clients(
         parts_.plan.source, parts_.definition_sync.vhosts(), parts_.handover.own_clients());
     if (!clients) return std::unexpected(clients.error());
+    parts_.drops.add_uncounted_clients(clients->uncounted_in);
     client_names_ = clients->describe(parts_.transfer.source_connections());
     const std::size_t count = clients->count(parts_.transfer.source_connections());
     // A reader that connects for a few milliseconds shows only in the statistics.

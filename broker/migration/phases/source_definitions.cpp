@@ -25,17 +25,9 @@ void omit_withheld_logins(json::array& users, const json::value& destination) {
   users.erase(std::remove_if(users.begin(), users.end(), is_withheld), users.end());
 }
 
-// The queues that get the broker's own events, log or trace, also through other exchanges.
-std::set<QueueName> event_queues_in(const json::array& bindings) {
-  std::set<QueueName> exchanges, queues;
-  for (bool has_grown = true; std::exchange(has_grown, false);)
-    for (const json::value& binding : bindings) {
-      const std::string vhost = text_at(binding, "vhost"), source = text_at(binding, "source");
-      if (!source.starts_with("amq.rabbitmq.") && !exchanges.contains({vhost, source})) continue;
-      auto& reached = text_at(binding, "destination_type") == "queue" ? queues : exchanges;
-      has_grown |= reached.emplace(vhost, text_at(binding, "destination")).second;
-    }
-  return queues;
+// It publishes the broker's own events, log or trace.
+bool is_event_exchange(const QueueName& exchange) {
+  return exchange.second.starts_with("amq.rabbitmq.");
 }
 
 }  // namespace
@@ -55,7 +47,7 @@ Outcome<> SourceDefinitions::load(const json::value& definitions) {
     parts_.warn_once(warning);
   if (parts_.destination.is_rabbitmq()) moving.get_object()["warren_topics"].emplace_array();
   if (parts_.from_rabbitmq) parts_.sessions.load_definitions(moving);
-  event_queues_ = event_queues_in(items_of(member(moving, "bindings")));
+  event_queues_ = queues_behind(items_of(member(moving, "bindings")), is_event_exchange);
   const std::set<QueueName> known = std::exchange(defined_, {});
   for (const auto& [name, queue] : by_name(member(moving, "queues"))) {
     defined_.insert(name);

@@ -1,6 +1,7 @@
 """`warrenctl move_from` counts what the brokers drop, and its exit code says whether it may have
 caused that."""
 
+import contextlib
 import signal
 import time
 
@@ -127,6 +128,33 @@ def test_messages_with_their_own_ttl_that_expire_unread_are_reported(from_either
                 client.connection.close()
                 assert mover.end() == 65, mover.output
     assert warned_of(mover) == {"dated"} and dropped(mover, old, "dated") == "5", mover.output
+
+
+def test_dead_letters_that_all_expire_unread_are_reported(places):
+    """RabbitMQ's counters of their queues equal those of an idle one."""
+    old, new = places
+    dated = {"x-message-ttl": 1}
+    queues = {"named": dated, "bound": dated, "idle": dated, "plain": None,
+              "to-name": dated | {"x-dead-letter-exchange": "",
+                                  "x-dead-letter-routing-key": "named"},
+              "to-exchange": dated | {"x-dead-letter-exchange": "amq.fanout"}}
+    for queue, arguments in queues.items():
+        fill(old, queue, 0, arguments)
+    with old.channel() as client:
+        client.queue_bind("bound", "amq.fanout")
+        with Mover(old, new, "--grace", "0") as mover, contextlib.ExitStack() as readers:
+            mover.says(TURN)
+            freeze(mover.process.pid)
+            for queue in ("named", "bound", "idle"):
+                readers.enter_context(reader(new, queue))
+            for queue in ("to-name", "to-exchange"):
+                fill(old, queue, 5, queues[queue])
+            wait_until(lambda: not any(map(old.count, reversed(queues))), what="their expiry")
+            mover.process.send_signal(signal.SIGCONT)
+            await_rounds(old, new)
+            client.connection.close()
+            assert mover.end() == 65, mover.output
+    assert warned_of(mover) == {"named", "bound"}, mover.output
 
 
 def test_large_messages_that_overflow_a_limit_in_bytes_are_reported(places):

@@ -41,6 +41,18 @@ TEST(Clients, TheMigrationsKnownConnectionsHideNoNewClient) {
   EXPECT_EQ(clients.describe(1), "user 'app' at a:1");
 }
 
+TEST(Clients, OnlyApplicationsOfOtherProtocolsPublishUncounted) {
+  const json::value rows = parsed(R"([
+      {"name": "a", "vhost": "a", "protocol": "AMQP 1-0", "client_properties": {}},
+      {"name": "b", "vhost": "b", "protocol": "Web MQTT 5-0", "client_properties": {}},
+      {"name": "c", "vhost": "c", "protocol": "AMQP 0-9-1", "client_properties": {}},
+      {"name": "d", "vhost": "c", "protocol": "AMQP 1-0"},
+      {"name": "e", "vhost": "c", "protocol": "AMQP 1-0",
+       "client_properties": {"product": "Warren"}}])");
+  EXPECT_EQ(Clients::of(rows, rows, {"a", "b", "c"}).uncounted_in,
+            (std::set<std::string>{"a", "b"}));
+}
+
 TEST(Clients, OnlyTheShovelsOfOtherBrokersCount) {
   const json::value rows = parsed(R"([
       {"name": "a", "vhost": "v", "client_properties": {"connection_name": "Shovel own"}},
