@@ -14,8 +14,8 @@ Checkpoint::Checkpoint(const Api& api, std::string source, const json::value& de
   for (const json::value& vhost : items_of(member(definitions, "vhosts")))
     cut_over_.insert(deleted_.extract(text_at(vhost, "name")));
   for (const std::string& vhost : cut_over_)
-    if (const auto at_s = count_at(get(source_ + escaped(vhost)), "forwarded_at"))
-      interrupted_at_s_[vhost] = static_cast<std::int64_t>(*at_s);
+    if (const json::value run = get(source_ + escaped(vhost)); count_at(run, "forwarded_at"))
+      earlier_runs_[vhost] = run;
 }
 
 std::string Checkpoint::name_of(const Queue& stream) const {
@@ -61,11 +61,25 @@ Outcome<> Checkpoint::set_forwarding(const std::string& vhost, bool is_forwardin
   return put(name, value);
 }
 
+Outcome<> Checkpoint::set_left_early(const std::string& vhost, const json::object& drops) {
+  if (!is_cut_over(vhost)) return {};
+  const auto now_s = static_cast<std::uint64_t>(std::time(nullptr));
+  return put(source_ + escaped(vhost),
+             json::object{{"turned", vhost}, {"forwarded_at", now_s}, {"drops", drops}});
+}
+
 std::optional<std::chrono::seconds> Checkpoint::time_since_interruption(
     const std::string& vhost) const {
-  const auto found = interrupted_at_s_.find(vhost);
-  if (found == interrupted_at_s_.end()) return std::nullopt;
-  return std::chrono::seconds(std::time(nullptr) - found->second);
+  const auto found = earlier_runs_.find(vhost);
+  if (found == earlier_runs_.end()) return std::nullopt;
+  const auto at_s = static_cast<std::int64_t>(count_at(found->second, "forwarded_at").value_or(0));
+  return std::chrono::seconds(std::time(nullptr) - at_s);
+}
+
+std::uint64_t Checkpoint::earlier_drops(const Queue& queue) const {
+  const auto found = earlier_runs_.find(queue.vhost);
+  if (found == earlier_runs_.end()) return 0;
+  return count_at(member(found->second, "drops"), queue.name).value_or(0);
 }
 
 std::optional<StreamPosition> Checkpoint::stream_position(const Queue& stream) const {

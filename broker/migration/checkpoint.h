@@ -45,8 +45,11 @@ class Checkpoint {
 
   // Records every few seconds that a vhost is forwarded, or that the run has ended properly.
   Outcome<> set_forwarding(const std::string& vhost, bool is_forwarding);
-  // The time since an interrupted run last recorded that.
+  // Records that a run ends without waiting for the clients. `drops` has Drops::total by queue.
+  Outcome<> set_left_early(const std::string& vhost, const json::object& drops);
+  // The time since such a run ended, or an interrupted one last recorded that it was forwarding.
   std::optional<std::chrono::seconds> time_since_interruption(const std::string& vhost) const;
+  std::uint64_t earlier_drops(const Queue& queue) const;
 
   std::optional<StreamPosition> stream_position(const Queue& stream) const;
   Outcome<> set(const Queue& stream, const StreamPosition& stream_position);
@@ -71,7 +74,7 @@ class Checkpoint {
   const std::string source_;
   std::map<std::string, json::value> values_;
   std::set<std::string> cut_over_, deleted_;
-  std::map<std::string, std::int64_t> interrupted_at_s_;  // by vhost
+  std::map<std::string, json::value> earlier_runs_;  // by vhost; only those that left clients
 };
 
 }  // namespace warren::migration

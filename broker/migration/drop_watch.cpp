@@ -166,7 +166,8 @@ Outcome<> DropWatch::read_source(const std::string& vhost) {
     const std::uint64_t drops = new_drops(queue, counters.at_source);
     row.drops.count += drops;
     row.drops.suspect += row.readers.was_at_destination ? drops : 0;
-    row.drops.has_history = counters.at_source > 0u;
+    row.drops.total = counters.at_source.value_or(0);
+    row.drops.has_history = row.drops.total != 0 && row.drops.total != row.drops.earlier;
     if (!row.readers.was_at_destination || row.readers.is_at_source || has_polled) {
       counters.switched_at.reset();
       counters.published.reset();
@@ -224,7 +225,10 @@ Outcome<bool> DropWatch::conclude(const std::string& vhost) {
     row.drops.at_rabbitmq = is_known ? std::max<std::int64_t>(missing - first, 0) : 0;
     row.drops.suspect_at_rabbitmq =
         is_known && row.drops.was_late ? std::max<std::int64_t>(late, 0) : 0;
-    row.drops.has_history = !has_counters || missing != 0;
+    row.drops.has_history =
+        !has_counters || missing < 0 || std::cmp_greater(missing, row.drops.earlier);
+    // A reading under load is inexact, and one that is too high would hide later drops.
+    row.drops.total = std::max<std::int64_t>(std::min(missing, first), 0) + row.taken_uncounted;
     is_settled &= !has_counters || (!row.drops.was_late && !row.drops.was_unattended &&
                                     (missing == 0 || missing == first));
   }

@@ -29,9 +29,11 @@ struct Drops {
   bool may_hide_ttls = false;
   // After its reader had switched, the source's queue may have reached its TTL or its limit.
   bool was_late = false;
-  // The same since an earlier run was interrupted, and whether the source may ever have dropped
-  // any.
+  // The same since an earlier run left clients at the source, and whether the source's counters
+  // may show drops beyond `earlier`.
   bool was_unattended = false, has_history = false;
+  // The messages that those counters leave unexplained: after that run, and after this one.
+  std::uint64_t earlier = 0, total = 0;
   bool is_uncounted = false;  // the counters of a RabbitMQ source do not add up
 };
 

@@ -102,9 +102,20 @@ class Migration {
     }
   }
 
+  // After --no-wait, the source may drop messages whose readers have switched.
+  Outcome<> record_end(const std::string& vhost) {
+    if (plan_.waits) return parts_.checkpoint.set_forwarding(vhost, false);
+    json::object drops;
+    for (auto at = parts_.ledger.lower_bound({vhost, ""});
+         at != parts_.ledger.end() && at->first.first == vhost; ++at)
+      if (const Drops& one = at->second.drops; one.is_possible && one.total > 0)
+        drops[at->first.second] = one.total;
+    return parts_.checkpoint.set_left_early(vhost, drops);
+  }
+
   Outcome<> clean_up() {
     for (const std::string& vhost : parts_.definition_sync.vhosts()) {
-      if (auto noted = parts_.checkpoint.set_forwarding(vhost, false); !noted) return noted;
+      if (auto noted = record_end(vhost); !noted) return noted;
       const std::size_t held = parts_.expiry.release_unused(vhost);
       if (auto applied = rounds_.hold_expiry(vhost); !applied) return applied;
       if (held > 0 && !parts_.destination.is_rabbitmq())

@@ -71,7 +71,7 @@ void report_drops(Components& parts, const Queue& queue, const LedgerRow& row) {
   if (row.drops.was_unattended && row.drops.has_history && row.readers.was_at_destination)
     parts.report_degraded(name_of(queue) +
                           ": the source may have dropped messages for its TTL or length limit "
-                          "after an earlier run was interrupted");
+                          "since an earlier run");
   // An application that connects only now and then looks like one that has been stopped.
   if (parts.plan.waits && row.drops.is_possible && row.drops.has_short_ttl && row.confirmed > 0 &&
       row.readers.was_at_source && !row.readers.was_at_destination)

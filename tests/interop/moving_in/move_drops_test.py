@@ -92,9 +92,36 @@ def test_drops_after_an_interrupted_run_are_reported_once(from_either):
         with Mover(old, new, "--grace", "0") as mover:
             assert mover.end() == 65, mover.output
         assert warned_of(mover) == {"full", "dated"}, mover.output
-        assert mover.output.count("after an earlier run was interrupted") == 2, mover.output
+        assert mover.output.count("since an earlier run") == 2, mover.output
     with Mover(old, new, "--grace", "0") as mover:
         mover.succeeds()
+
+
+@pytest.mark.slow
+def test_only_drops_after_a_run_that_did_not_wait_are_reported(from_either):
+    """`before` has dropped messages earlier, and both have had some moved."""
+    def await_lengths(length):
+        wait_until(lambda: [row.get("messages") for row in old.api.get(
+            f"queues/{old.vhost}?columns=messages")] == [length] * 2, what="the listed lengths")
+
+    old, new = from_either
+    limit = {"x-max-length": 2}
+    for queue, count in (("before", 5), ("since", 2)):
+        fill(old, queue, count, limit)
+        old.await_counted(queue, "publish", count)
+    await_lengths(2)
+    with Mover(old, new, "--no-wait") as mover:
+        mover.succeeds()
+    await_lengths(0)
+    with reader(new, "before") as take, reader(new, "since") as take_other:
+        assert (take(2), take_other(2)) == ([b"3", b"4"], [b"0", b"1"])
+        for queue, count in (("before", 2), ("since", 5)):
+            fill(old, queue, count, limit)
+            old.await_counted(queue, "publish", 7)
+        await_lengths(2)
+        with Mover(old, new, "--grace", "0", "--window", "1") as mover:
+            assert mover.end() == 65, mover.output
+    assert warned_of(mover) == {"since"} and "since an earlier run" in mover.output, mover.output
 
 
 @pytest.mark.slow
