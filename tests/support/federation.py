@@ -31,9 +31,9 @@ class Site:
     """`port` is the AMQP port of one node. Keyword arguments stand for RabbitMQ's keys, with `_` in
     place of `-`."""
 
-    def __init__(self, port: int, vhost: str) -> None:
-        self.port, self.vhost = port, vhost
-        self.api = Management(port + HTTP_OFFSET)
+    def __init__(self, port: int, vhost: str, host: str = "127.0.0.1") -> None:
+        self.port, self.vhost, self.host = port, vhost, host
+        self.api = Management(port + HTTP_OFFSET, host=host)
         self.connections: list[pika.BlockingConnection] = []
         self.shared_channel: BlockingChannel | None = None
 
@@ -59,7 +59,7 @@ class Site:
 
     @property
     def uri(self) -> str:
-        return f"amqp://guest:guest@127.0.0.1:{self.port}/{escaped(self.vhost)}"
+        return f"amqp://guest:guest@{self.host}:{self.port}/{escaped(self.vhost)}"
 
     @property
     def cluster_name(self) -> str:
@@ -75,7 +75,7 @@ class Site:
     def connect(self) -> pika.BlockingConnection:
         """The connection is closed with the site."""
         self.connections.append(pika.BlockingConnection(
-            pika.ConnectionParameters("127.0.0.1", self.port, self.vhost, heartbeat=0)))
+            pika.ConnectionParameters(self.host, self.port, self.vhost, heartbeat=0)))
         return self.connections[-1]
 
     @property
@@ -145,7 +145,7 @@ class Site:
     def wait_for_cleanups(self) -> None:
         """Returns when the cluster has cleaned up after a link that is removed now, and so has had
         time for those that were removed earlier."""
-        probe = Site(self.port, f"{self.vhost}-probe").create()
+        probe = Site(self.port, f"{self.vhost}-probe", self.host).create()
         probe.set_upstream("itself", probe, exchange="amq.fanout")
         probe.set_policy("probe", "^amq.direct$")
         probe.wait_for_links()

@@ -1,4 +1,4 @@
-"""Measures what a node uses, and decides whether that grows.
+"""Measures what a node and the archive use, and decides whether that grows.
 
 Memory and disk use rise and fall with every flush. The level of a period is therefore its 90th
 percentile. For CPU it is the median, because compactions come in bursts. The first quarter of a run
@@ -19,14 +19,27 @@ class Usage(NamedTuple):
     descriptors: int
     disk_mib: int
     cpu_per_message_us: int
+    archive_mib: int
+    archive_files: int
 
 
-PERCENTILES = Usage(90, 90, 90, 50)
+PERCENTILES = Usage(90, 90, 90, 50, 90, 90)
+
+
+def file_sizes(top: Path) -> list[int]:
+    sizes = []
+    for folder, _, names in os.walk(top):
+        for name in names:
+            with contextlib.suppress(FileNotFoundError):  # deleted by a compaction, or pruned
+                sizes.append(Path(folder, name).stat().st_size)
+    return sizes
 
 
 class Meter:
-    def __init__(self, pid: int, data: Path, count_messages: Callable[[], int]) -> None:
-        self.process, self.data, self.count_messages = Path(f"/proc/{pid}"), data, count_messages
+    def __init__(self, pid: int, data: Path, archive: Path,
+                 count_messages: Callable[[], int]) -> None:
+        self.process, self.count_messages = Path(f"/proc/{pid}"), count_messages
+        self.data, self.archive = data, archive
         self.last = self.counters()
 
     def counters(self) -> tuple[int, int]:
@@ -36,15 +49,12 @@ class Meter:
     def measure(self) -> Usage:
         """The CPU time is that since the previous call."""
         pages = int((self.process / "statm").read_text().split()[1])
-        disk = 0
-        for folder, _, names in os.walk(self.data):
-            for name in names:
-                with contextlib.suppress(FileNotFoundError):  # deleted by a compaction
-                    disk += Path(folder, name).stat().st_size
+        disk, archived = sum(file_sizes(self.data)), file_sizes(self.archive)
         before, self.last = self.last, self.counters()
         cpu_us, messages = (now - then for now, then in zip(self.last, before, strict=True))
         return Usage(pages * os.sysconf("SC_PAGESIZE") // MIB, len(os.listdir(self.process / "fd")),
-                     disk // MIB, cpu_us // max(1, messages))
+                     disk // MIB, cpu_us // max(1, messages), sum(archived) // MIB,
+                     len(archived))
 
 
 def level(samples: Sequence[Usage]) -> Usage:
@@ -61,6 +71,8 @@ def quarter_levels(samples: Sequence[Usage]) -> list[Usage]:
 def findings(samples: Sequence[Usage]) -> list[str]:
     _, second, _, last = quarter_levels(samples)
     # Half a memory table, the clients that change nodes, one table file, and one more leadership.
-    tolerance = Usage(32, 16, 64, second.cpu_per_message_us // 4)
+    # The archive holds between one and two periods of changes.
+    tolerance = Usage(32, 16, 64, second.cpu_per_message_us // 4, second.archive_mib // 2,
+                      second.archive_files // 2)
     return [f"{name} grew from {before} to {after}" for name, before, after, allowed
             in zip(Usage._fields, second, last, tolerance, strict=True) if after - before > allowed]

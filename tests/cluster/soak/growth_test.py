@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 from growth import MIB, Meter, Usage, findings
 
-SAWTOOTH = [Usage(min(at, 150) + at % 64, 60 + at % 7, 100 + at * 5 % 256, 200 + at % 50)
+SAWTOOTH = [Usage(min(at, 150) + at % 64, 60 + at % 7, 100 + at * 5 % 256, 200 + at % 50,
+                  30 + at % 30, 40 + at % 20)
             for at in range(1200)]
 
 
@@ -23,7 +24,7 @@ def test_a_leak_is_named(name: str) -> None:
 
 
 def test_memory_descriptors_files_and_cpu_are_measured(tmp_path: Path) -> None:
-    meter = Meter(os.getpid(), tmp_path, iter((0, 1000, 1010)).__next__)
+    meter = Meter(os.getpid(), tmp_path, tmp_path, iter((0, 1000, 1010)).__next__)
     began = time.process_time()
     before = meter.measure()
     while time.process_time() < began + 0.1:
@@ -36,3 +37,4 @@ def test_memory_descriptors_files_and_cpu_are_measured(tmp_path: Path) -> None:
                                                                 abs=0.05)
     assert after.memory_mib - before.memory_mib >= 60
     assert (after.descriptors - before.descriptors, after.disk_mib) == (1, 64)
+    assert (after.archive_mib, after.archive_files) == (64, 1)

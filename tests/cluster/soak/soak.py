@@ -1,8 +1,9 @@
 """Runs three nodes with clients of every protocol, churn, backups, moves and random faults.
 
-The nodes begin on the last release, and are upgraded under load. The run fails if a confirmed
-message is lost, a client stalls, a node ends by itself, or the first node keeps using more memory,
-descriptors, disk space or CPU per message. That node is not restarted after the upgrade.
+The nodes begin on the last release, are upgraded under load, and then keep an archive. The run
+fails if a confirmed message is lost, a client stalls, a ledger is wrong, a node ends by itself, or
+the archive keeps growing. It also fails if the first node keeps using more memory, descriptors,
+disk space or CPU per message. That node is not restarted after the upgrade.
 """
 
 import argparse
@@ -19,12 +20,17 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import import_paths
+import archiving
 import fleet
 import growth
+import network
 import released
 import soak_backups
+import soak_balances
 import soak_churn
+import soak_defaults
 import soak_kafka
+import soak_kept
 import soak_mqtt
 import soak_queues
 import soak_streams
@@ -40,23 +46,27 @@ GROWTH_FROM_MINUTES = 60
 FAULTS_PER_BACKUP = 4
 SAMPLE_S = 5
 GROUPS = 8
-MOVABLE = [soak_backups.QUEUE, *(name for name, _, _ in soak_queues.QUEUES)]
+MOVABLE = [soak_kept.QUEUE, *(name for name, _, _ in soak_queues.QUEUES), *soak_defaults.QUEUES]
+SKIPPED = 77
 
 
 class Soak:
-    def __init__(self, nodes: fleet.Fleet, folder: Path, seed: int, rest_s: float) -> None:
+    def __init__(self, nodes: fleet.Fleet, hosts: network.Network, folder: Path, seed: int,
+                 rest_s: float) -> None:
         self.random, self.rest_s = random.Random(seed), rest_s
-        self.cluster = SoakCluster(nodes, Authority(folder / "ca"), released.server())
+        self.cluster = SoakCluster(nodes, hosts, Authority(folder / "ca"), released.server())
         self.first = self.cluster.nodes[0]
         self.load = Load(self.cluster.endpoints)
-        self.archive = soak_backups.Archive(self.first, nodes.nodes[3], folder / "backups")
+        self.kept = soak_kept.KeptMessages()
+        self.backups = soak_backups.Backups(self.first, nodes.nodes[3], self.kept, folder)
         self.began = time.monotonic()
 
     def observe(self) -> list[growth.Usage]:
         """Checks the clients, and then samples the first node while nothing disturbs it."""
         self.load.check(self.cluster.wait)
         report("All clients work")
-        meter = growth.Meter(self.first.process.pid, self.first.data, self.load.messages)
+        meter = growth.Meter(self.first.process.pid, self.first.data, self.backups.archive,
+                             self.load.messages)
         samples = []
         for _ in range(max(1, int(self.rest_s / SAMPLE_S))):
             self.cluster.wait(SAMPLE_S)
@@ -94,7 +104,7 @@ class Soak:
                 self.cluster.install(number, is_released=action == "roll back")
             self.observe()
             if action == "roll back":
-                self.archive.back_up()
+                self.backups.back_up()
         assert self.cluster.disabled_levels(), "there is no feature level to finalize"
         self.first.ctl("enable_feature_flag", "all")
         assert not self.cluster.disabled_levels()
@@ -108,29 +118,39 @@ class Soak:
             with ThreadPoolExecutor(1) as pool:
                 backup = None
                 if number % FAULTS_PER_BACKUP == 0:
-                    self.archive.extend()
-                    backup = pool.submit(self.archive.back_up)
+                    backup = pool.submit(self.backups.back_up)
                 with self.moving_queues():
                     report(str(fault))
                     self.cluster.cause(fault)
                 if backup:
                     backup.result()
+                    self.backups.restore_archive()
+            archiving.await_moment(self.first, STALL_S)
             samples += self.observe()
             if time.monotonic() >= until:
                 break
         return samples
 
     def run(self, minutes: float) -> None:
-        self.archive.extend()
-        for clients in (soak_queues, soak_mqtt, soak_streams, soak_kafka, soak_churn):
+        api = self.cluster.endpoints[0].api
+        report(f"The nodes begin on {self.first.rows('status')['product_version']}")
+        for clients in (self.kept, soak_queues, soak_mqtt, soak_streams, soak_kafka, soak_defaults,
+                        soak_churn):
             clients.start(self.load)
         self.observe()
         self.upgrade()
-        soak_kafka.start_transactions(self.load)
-        soak_churn.add(self.load, soak_churn.transactional_ids, 5)
+        self.backups.start_archive()
+        self.load.check(self.cluster.wait)
+        with self.load.paused(self.cluster.wait):
+            first_reading = soak_balances.read_at_rest(api, self.load)
         samples = self.cause_faults(self.began + minutes * 60)
+        self.load.finish_sending(self.cluster.wait)
+        last_reading = soak_balances.check(api, self.load, first_reading)
+        report(f"All {len(last_reading.ledgers)} ledgers balance, and agree with the clients")
         self.load.finish(self.cluster.wait)
-        self.archive.check(self.first)
+        self.backups.restore_archive()
+        self.backups.check_pruning()
+        self.kept.check(self.first, archiving.now_ms())
         self.cluster.wait()
         counts = {ledger.name: len(ledger.received) for ledger in self.load.ledgers}
         report(f"No message was lost: {counts}")
@@ -151,18 +171,22 @@ def main() -> int:
     parser.add_argument("--keep", action="store_true",
                         help="keep the nodes' logs and data, as after a failure")
     options = parser.parse_args()
+    if reason := network.missing():
+        print(f"SKIPPED: {reason}")
+        return SKIPPED
     try:
         released.server()
     except released.HistoryIsMissing as missing:
         print(f"SKIPPED: {missing}")
-        return released.HISTORY_IS_MISSING
+        return SKIPPED
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("soak.py: ended by SIGTERM"))
     logging.disable()  # The client libraries would log each lost connection at length.
     folder = Path(tempfile.mkdtemp(prefix="warren-soak-"))
     report(f"Running with --seed {options.seed} in {folder}")
-    with fleet.Fleet(folder) as nodes:
+    network.enter()
+    with contextlib.closing(network.Network(4)) as hosts, fleet.Fleet(folder, hosts, 4) as nodes:
         try:
-            Soak(nodes, folder, options.seed, options.fault_interval).run(options.minutes)
+            Soak(nodes, hosts, folder, options.seed, options.fault_interval).run(options.minutes)
         except Exception as failure:
             print(nodes.logs())
             report(f"FAILED with --seed {options.seed} in {folder}: {failure}")

@@ -1,20 +1,18 @@
-"""Takes backups under load, and restores each into a new node.
+"""Takes backups and keeps a continuous archive under load, and restores both into a new node."""
 
-The flows' queues are mostly empty. The archive is therefore a queue and a stream that keep their
-messages for the whole run, and get a few more before each backup.
-"""
-
-import itertools
-import random
 import re
 import signal
 from pathlib import Path
 
+import archiving
 import fleet
+import soak_balances
 from soak_cluster import stop
+from soak_kept import KeptMessages
 from soak_load import STALL_S, report
 
-QUEUE, STREAM = "archive", "archive-stream"
+# Each quarter of a run has about ten such periods, so the archive's size can be compared.
+ARCHIVE_KEEP_S = 120
 # This queue is always full. A backup also has its delayed messages, and those that it was about to
 # drop. A restore then reports that the limit has dropped some, as the manual says.
 FULL_QUEUE_REPORT = re.compile(
@@ -22,49 +20,52 @@ FULL_QUEUE_REPORT = re.compile(
     r"2[01]\d messages, because of its length limit[^;\n]*\s*$")
 
 
-class Archive:
-    def __init__(self, node: fleet.Node, spare: fleet.Node, folder: Path) -> None:
-        self.node, self.spare, self.folder = node, spare, folder
-        self.bodies: list[bytes] = []
+def run(node: fleet.Node, *command: object) -> None:
+    report(node.ctl(*command, limit=3 * STALL_S).splitlines()[-1])
 
-    def extend(self) -> None:
-        bodies = [random.randbytes(size) for size in (10, 100, 1000, 10_000, 50_000)]
-        with self.node.connect() as connection:
-            channel = connection.channel()
-            channel.confirm_delivery()
-            for name, kind in ((QUEUE, "classic"), (STREAM, "stream")):
-                channel.queue_declare(name, durable=True, arguments={"x-queue-type": kind})
-                for body in bodies:
-                    channel.basic_publish("", name, body)
-        self.bodies += bodies
 
-    def check(self, node: fleet.Node) -> None:
-        """The messages stay."""
-        with node.connect() as connection:
-            for name, arguments in ((QUEUE, {}), (STREAM, {"x-stream-offset": "first"})):
-                channel = connection.channel()
-                count = channel.queue_declare(name, passive=True).method.message_count
-                assert count == len(self.bodies), (
-                    f"{name} on {node.name} has {count} of {len(self.bodies)} messages")
-                channel.basic_qos(prefetch_count=count)
-                deliveries = channel.consume(name, arguments=arguments, inactivity_timeout=STALL_S)
-                for (_, _, body), sent in zip(itertools.islice(deliveries, count), self.bodies,
-                                              strict=True):
-                    assert body == sent, f"{name} on {node.name} has a wrong message"
+class Backups:
+    """Only one restore can run at a time, because all use the node `spare`."""
+
+    def __init__(self, node: fleet.Node, spare: fleet.Node, kept: KeptMessages,
+                 folder: Path) -> None:
+        self.node, self.spare, self.kept = node, spare, kept
+        self.backups, self.archive = folder / "backups", folder / "archive"
+        self.first_moment_ms = 0
 
     def back_up(self) -> None:
-        self.run(self.node, "backup", "--keep", 2, "--share", 50)
-        self.run(self.node, "verify_backup")
-        self.spare.start("prometheus.tcp.port = none").ready(STALL_S)
+        began_ms = archiving.now_ms()
+        run(self.node, "backup", "--keep", 2, "--share", 50, self.backups)
+        run(self.node, "verify_backup", self.backups)
+        self.spare.start(archiving.ALONE).ready(STALL_S)
         try:
-            self.run(self.spare, "restore")
+            run(self.spare, "restore", self.backups)
         except AssertionError as failure:
             if not (expected := FULL_QUEUE_REPORT.search(str(failure))):
                 raise
             report(expected[0].strip())
-        self.check(self.spare)
+        self.check_spare(began_ms)
+
+    def start_archive(self) -> None:
+        run(self.node, "start_archive", "--keep", f"{ARCHIVE_KEEP_S}s", f"file:{self.archive}")
+        self.first_moment_ms = archiving.await_moment(self.node, STALL_S)
+
+    def restore_archive(self) -> None:
+        archived_ms = archiving.await_moment(self.node, STALL_S)
+        run(self.node, "verify_archive")
+        printed_ms = archiving.restore(self.spare, f"file:{self.archive}", seconds=STALL_S)
+        report(f"Restored the archive to {archiving.time_text(printed_ms)}")
+        assert printed_ms >= archived_ms, f"it had the moment {archiving.time_text(archived_ms)}"
+        self.check_spare(printed_ms)
+
+    def check_pruning(self) -> None:
+        status = archiving.status(self.node)
+        report(f"The archive's status: {status}")
+        if archiving.now_ms() - self.first_moment_ms > 3 * ARCHIVE_KEEP_S * 1000:
+            assert status["oldest_ms"] > self.first_moment_ms, "the archive was never pruned"
+
+    def check_spare(self, before_ms: int) -> None:
+        soak_balances.read_ledgers(archiving.api(self.spare))
+        self.kept.check(self.spare, before_ms)
         stop(self.spare, signal.SIGTERM)
         self.spare.wipe()
-
-    def run(self, node: fleet.Node, *command: object) -> None:
-        report(node.ctl(*command, self.folder, limit=3 * STALL_S).splitlines()[-1])

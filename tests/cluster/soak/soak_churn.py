@@ -13,7 +13,6 @@ import mqtt_peer
 import soak_kafka
 import stomp_peer
 from confluent_kafka import Producer
-from federation import Site
 from kafka_client import ERROR, NEVER, THROTTLE, TIMEOUT_MS, KafkaClient, succeeded
 from kafka_peer import INT32, STRING, Api, Record
 from soak_cluster import Endpoint
@@ -126,7 +125,7 @@ def transactional_ids(node: Endpoint, name: str) -> None:
 
 def tenants(node: Endpoint, name: str) -> None:
     """A virtual host with a user, a limit, a policy, a shovel and a federation link."""
-    with contextlib.closing(Site(node.port, name).create()) as site:
+    with contextlib.closing(node.site(name).create()) as site:
         node.api.do("PUT", f"users/{name}", {"password": name, "tags": "management"})
         node.api.do("PUT", site.path("permissions", name),
                     dict.fromkeys(("configure", "write", "read"), ".*"))
@@ -182,6 +181,6 @@ def start(load: Load) -> None:
                             {"cleanup.policy": "compact", "segment.ms": 1})
     for churn, rest_s in ((queues, 1), (mqtt_sessions, 2), (stomp_subscriptions, 3),
                           (jms_subscriptions, 3), (super_streams, 3), (kafka_topics, 1),
-                          (tenants, 5), (listings, 1)):
+                          (transactional_ids, 5), (tenants, 5), (listings, 1)):
         add(load, churn, rest_s)
     load.add_sender("removal of leftovers", remove_leftovers, load.nodes, 5)

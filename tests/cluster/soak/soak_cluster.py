@@ -1,4 +1,7 @@
-"""The soak's three nodes, with their listeners, their versions and their faults."""
+"""The soak's three nodes, with their listeners, their versions and their faults.
+
+Each has its own network namespace. Clients reach it while its links to other nodes are cut.
+"""
 
 import itertools
 import signal
@@ -8,18 +11,19 @@ from pathlib import Path
 from random import Random
 from typing import NamedTuple
 
+import archiving
 import fleet
 from certificates import Authority
-from management import Management
+from federation import Site
+from network import Network
 from soak_load import STALL_S
-from warren_cluster import HTTP_OFFSET
 
 PORT_OFFSETS = {"amqps": 10, "mqtt": 5000, "stream": 5020, "stomp": 15000, "kafka": 15020}
-# The released server does not know these.
-NEW_SETTINGS = ["kafka.transactional_id_retention = 60000"]
-# A restart would hide a leak, so the first node is only frozen and drained.
+REMOTE_CLIENTS = ["loopback_users = none", "management.tcp.ip = 0.0.0.0"]
+# A restart would hide a leak, so the first node keeps running.
 FAULTS = [*itertools.product(("kill", "restart", "wipe"), ([2], [3])), ("kill", [2, 3]),
-          *itertools.product(("freeze", "drain"), ([1], [2], [3]))]
+          *itertools.product(("freeze", "drain"), ([1], [2], [3])),
+          *itertools.product(("cut", "cut one way"), ([1, 2], [2, 3], [3, 1]))]
 DEAD_AFTER_S = 15
 OUTAGES_S = (1, 3, 8, DEAD_AFTER_S + 5)
 
@@ -43,7 +47,7 @@ class Endpoint:
     def __init__(self, node: fleet.Node, ca: Authority) -> None:
         self.host, self.port = node.host, node.port
         self.tls = ca.client_context()
-        self.api = Management(node.port + HTTP_OFFSET)
+        self.api = archiving.api(node)
 
     def address(self, protocol: str) -> tuple[str, int]:
         return self.host, self.port + PORT_OFFSETS[protocol]
@@ -51,23 +55,31 @@ class Endpoint:
     def listener(self, protocol: str) -> str:
         return "{}:{}".format(*self.address(protocol))
 
+    def site(self, vhost: str = "/") -> Site:
+        return Site(self.port, vhost, self.host)
+
 
 class SoakCluster:
-    def __init__(self, nodes: fleet.Fleet, ca: Authority, released_server: Path) -> None:
-        self.released_server = released_server
+    def __init__(self, nodes: fleet.Fleet, network: Network, ca: Authority,
+                 released_server: Path) -> None:
+        self.network, self.released_server = network, released_server
         self.endpoints = [Endpoint(node, ca) for node in nodes.nodes[:3]]
-        pair = ca.issue("node")
+        pair = ca.issue("node", ["localhost", *network.addresses.values()])
         files = pair.settings("ssl_options") | pair.settings("cluster.tls")
+        for node in nodes.nodes:
+            node.common = list(REMOTE_CLIENTS)
         for node, endpoint in zip(nodes.nodes, self.endpoints, strict=False):
-            node.common = [f"listeners.ssl.default = {endpoint.listener('amqps')}",
-                           "cluster.tls = only", "prometheus.tcp.port = none",
-                           f"node.dead_timeout_silent_ms = {DEAD_AFTER_S * 1000}",
-                           *(f"{key} = {path}" for key, path in files.items())]
+            node.common += [f"listeners.ssl.default = {endpoint.listener('amqps')}",
+                            "cluster.tls = only", "prometheus.tcp.port = none",
+                            f"node.dead_timeout_silent_ms = {DEAD_AFTER_S * 1000}",
+                            "kafka.transactional_id_retention = 60000",
+                            f"kafka.advertised_host = {node.host}",
+                            f"stream.advertised_host = {node.host}",
+                            *(f"{key} = {path}" for key, path in files.items())]
             for name in ("mqtt", "stream", "stomp", "kafka"):
                 node.common += [f"{name}.enabled = true",
                                 f"{name}.listeners.tcp.default = {endpoint.listener(name)}"]
         self.nodes = nodes.start(3, fleet.SECRET, server=released_server)
-        self.settings = self.nodes[0].settings
 
     def wait(self, seconds: float = 0.5) -> None:
         time.sleep(seconds)
@@ -77,10 +89,7 @@ class SoakCluster:
     def install(self, number: int, is_released: bool) -> None:
         node = self.nodes[number - 1]
         stop(node, signal.SIGTERM)
-        if is_released:
-            node.start(*self.settings, server=self.released_server)
-        else:
-            node.start(*self.settings, *NEW_SETTINGS)
+        node.start(server=self.released_server if is_released else fleet.SERVER)
         self.await_recovery()
 
     def disabled_levels(self) -> list[str]:
@@ -88,6 +97,18 @@ class SoakCluster:
                 if row["name"].startswith("level_") and row["state"] != "enabled"]
 
     def cause(self, fault: Fault) -> None:
+        (self.break_link if fault.kind.startswith("cut") else self.fail_nodes)(fault)
+        self.await_recovery()
+
+    def break_link(self, fault: Fault) -> None:
+        one, other = fault.nodes
+        self.network.cut(one, other)
+        if fault.kind == "cut":
+            self.network.cut(other, one)
+        time.sleep(fault.seconds)
+        self.network.heal()
+
+    def fail_nodes(self, fault: Fault) -> None:
         nodes = [self.nodes[number - 1] for number in fault.nodes]
         for node in nodes:
             if fault.kind == "freeze":
@@ -104,7 +125,6 @@ class SoakCluster:
                 node.ctl("revive")
             else:
                 (node.wipe() if fault.kind == "wipe" else node).start()
-        self.await_recovery()
 
     def await_recovery(self) -> None:
         """Afterwards, any node may fail."""

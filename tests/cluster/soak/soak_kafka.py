@@ -112,15 +112,14 @@ def create_topic(node: Endpoint, name: str, partitions: int, settings: dict[str,
         wait_until(exists, interval=1, what=f"the topic {name}")
 
 
+def create_flow_topic(node: Endpoint, name: str) -> None:
+    create_topic(node, name, PARTITIONS, {"retention.bytes": RETENTION_BYTES // PARTITIONS})
+
+
 def start(load: Load) -> None:
     for name in (TOPIC, SOURCE, SINK):
-        create_topic(load.nodes[0], name, PARTITIONS,
-                     {"retention.bytes": RETENTION_BYTES // PARTITIONS})
+        create_flow_topic(load.nodes[0], name)
     load.add_flow(TOPIC, functools.partial(publish, TOPIC), consume)
-
-
-def start_transactions(load: Load) -> None:
-    """This needs feature level 5."""
     load.add_flow(SINK, functools.partial(publish, SOURCE), consume)
     for name, nodes in (("kafka-copier", load.nodes), ("kafka-copier-1", load.nodes[:1])):
         load.add_receiver(name, functools.partial(copy, name), nodes)

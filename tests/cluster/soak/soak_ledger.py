@@ -10,6 +10,10 @@ from collections.abc import Iterator
 BODY_SIZES = [100] * 10 + [1024] * 6 + [16 << 10] * 3 + [128 << 10]
 
 
+def number_of(body: bytes) -> int:
+    return int(body[8:body.index(b" ")])
+
+
 class Ledger:
     def __init__(self, name: str) -> None:
         self.name = name
@@ -22,12 +26,17 @@ class Ledger:
     def checksum(self, content: bytes) -> bytes:
         return b"%08x" % zlib.crc32(self.name.encode() + content)
 
+    def new_body(self) -> bytes:
+        """It may be lost, unless it comes from sending()."""
+        content = b"%d " % next(self.numbers) + random.randbytes(random.choice(BODY_SIZES))
+        return self.checksum(content) + content
+
     @contextlib.contextmanager
     def sending(self) -> Iterator[bytes]:
         """Yields a new body, which counts as confirmed unless the block raises an exception."""
-        number = next(self.numbers)
-        content = b"%d " % number + random.randbytes(random.choice(BODY_SIZES))
-        yield self.checksum(content) + content
+        body = self.new_body()
+        number = number_of(body)
+        yield body
         with self.lock:
             if number not in self.received:  # A delivery can overtake its confirm.
                 self.awaited.add(number)
@@ -37,7 +46,7 @@ class Ledger:
         if body[:8] != self.checksum(body[8:]):
             self.violations.append(f"{self.name} delivered a wrong message: {body[:30]!r}")
             return
-        number = int(body[8:body.index(b" ")])
+        number = number_of(body)
         with self.lock:
             self.awaited.discard(number)
             if (first := self.received.setdefault(number, position)) != position:

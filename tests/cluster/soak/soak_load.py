@@ -2,10 +2,11 @@
 
 import collections
 import contextlib
+import functools
 import itertools
 import threading
 import time
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from typing import Any
 
 from soak_ledger import Ledger
@@ -30,12 +31,20 @@ def report(text: str) -> None:
     print(f"{time.strftime('%H:%M:%S', time.gmtime())} {text}\n", end="", flush=True)
 
 
+def end(threads: Sequence[threading.Thread], stop: threading.Event) -> None:
+    stop.set()
+    for thread in threads:
+        thread.join(STALL_S)
+        assert not thread.is_alive(), f"{thread.name} hangs"
+
+
 class Load:
     def __init__(self, nodes: Sequence[Any]) -> None:
         self.nodes = nodes
         self.ledgers: list[Ledger] = []
         self.progress: dict[str, int] = {}
         self.errors: collections.Counter[str] = collections.Counter()
+        self.sender_starts: list[Callable[[], threading.Thread]] = []
         self.senders: list[threading.Thread] = []
         self.receivers: list[threading.Thread] = []
         self.stop_sending, self.stop_receiving = threading.Event(), threading.Event()
@@ -53,7 +62,9 @@ class Load:
             self.add_receiver(f"{name} consumer 1", lambda at: consume(at, ledger), self.nodes[:1])
 
     def add_sender(self, name: str, client: Client, nodes: Sequence[Any], rest_s: float) -> None:
-        self.senders.append(self.spawn(name, client, nodes, rest_s, self.stop_sending))
+        start = functools.partial(self.spawn, name, client, nodes, rest_s, self.stop_sending)
+        self.sender_starts.append(start)
+        self.senders.append(start())
 
     def add_receiver(self, name: str, client: Client, nodes: Sequence[Any]) -> None:
         self.receivers.append(self.spawn(name, client, nodes, 0, self.stop_receiving))
@@ -105,11 +116,19 @@ class Load:
             assert time.monotonic() < deadline, "; ".join(pending)
             wait()
 
+    def finish_sending(self, wait: Callable[[], None], limit_s: float = STALL_S) -> None:
+        end(self.senders, self.stop_sending)
+        self.check(wait, limit_s)
+
+    @contextlib.contextmanager
+    def paused(self, wait: Callable[[], None]) -> Iterator[None]:
+        """Nothing is sent in the block, and all confirmed messages have arrived before it."""
+        self.finish_sending(wait)
+        yield
+        self.stop_sending.clear()
+        self.senders = [start() for start in self.sender_starts]
+
     def finish(self, wait: Callable[[], None], limit_s: float = STALL_S) -> None:
-        for stop, threads in ((self.stop_sending, self.senders),
-                              (self.stop_receiving, self.receivers)):
-            stop.set()
-            for thread in threads:
-                thread.join(STALL_S)
-                assert not thread.is_alive(), f"{thread.name} hangs"
-            self.check(wait, limit_s)
+        self.finish_sending(wait, limit_s)
+        end(self.receivers, self.stop_receiving)
+        self.check(wait, limit_s)

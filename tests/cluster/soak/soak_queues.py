@@ -16,7 +16,6 @@ import pika
 import proton
 import proton.utils
 import stomp
-from federation import Site
 from soak_cluster import Endpoint
 from soak_ledger import Ledger
 from soak_load import CLIENT_TIMEOUT_S, RETENTION_BYTES, Load, Steps
@@ -179,17 +178,17 @@ def publish_http(node: Endpoint, ledger: Ledger) -> Steps:
 
 
 def declare(load: Load) -> None:
-    with (contextlib.closing(Site(load.nodes[0].port, "/")) as site,
-          contextlib.closing(Site(site.port, "upstream").create()) as upstream):
+    with (contextlib.closing(load.nodes[0].site()) as site,
+          contextlib.closing(load.nodes[0].site("upstream").create()) as upstream):
         stream = {"x-queue-type": "stream", "x-max-length-bytes": RETENTION_BYTES}
         for name, key, arguments in (*QUEUES, (STREAM, STREAM, stream)):
             site.channel.queue_declare(name, durable=True, arguments=arguments)
             if key:
                 site.channel.queue_bind(name, "amq.topic", key)
         site.set_shovel("soak", src_queue="shovel-source", dest_queue="shovel", reconnect_delay=1,
-                        dest_uri=[Site(node.port, "/").uri for node in load.nodes])
+                        dest_uri=[node.site().uri for node in load.nodes])
         site.bound_queue("federation", "federated", "federation")
-        site.set_upstream("soak", [Site(node.port, upstream.vhost).uri for node in load.nodes],
+        site.set_upstream("soak", [node.site(upstream.vhost).uri for node in load.nodes],
                           exchange="amq.topic")
         site.set_policy("federated", "^federated$", "exchanges")
         upstream.wait_for_binding("amq.topic", "federation")

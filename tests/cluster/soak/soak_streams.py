@@ -78,7 +78,11 @@ def consume(node: Endpoint, ledger: Ledger) -> Steps:
             yield True
 
 
+def create_stream(node: Endpoint, name: str) -> None:
+    with connect(rstream.Producer, node) as session:
+        session.run(session.client.create_stream(name, {"max-length-bytes": RETENTION_BYTES}))
+
+
 def start(load: Load) -> None:
-    with connect(rstream.Producer, load.nodes[0]) as session:
-        session.run(session.client.create_stream(STREAM, {"max-length-bytes": RETENTION_BYTES}))
+    create_stream(load.nodes[0], STREAM)
     load.add_flow(STREAM, publish, consume, is_shared=False)
