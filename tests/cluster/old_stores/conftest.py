@@ -1,3 +1,3 @@
 import pytest
 
-pytest.register_assert_rewrite("continuous_archive", "store_contents")
+pytest.register_assert_rewrite("continuous_archive", "level_6_contents", "store_contents")

@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Writes level_N.tar.xz with the programs of that level's release, once after each release.
+"""Writes level_N.tar.xz with the programs of that level's release, once for each release.
 
     make_archive.py LEVEL SERVER [WARRENCTL]
 
 It has the data directories of three nodes and of a single node, all left by kill -9, and from
 level 3 on a backup. The programs were built from these commits: level 1 from 395b6eb, 2 from
-0d92d3d, 3 from 7f3cdb92, 4 from 76601ea7, and 5 from 1f622170.
+0d92d3d, 3 from 7f3cdb92, 4 from 76601ea7, and 5 from 1f622170. From level 6 on, the commit of
+each archive names them.
 """
 
 import contextlib
@@ -18,6 +19,7 @@ import tempfile
 import time
 
 import import_paths
+import level_6_contents
 import pika
 import store_contents
 from fleet import Fleet
@@ -34,6 +36,9 @@ def make_stores(into: pathlib.Path, count: int, level: int, server: str, ctl: st
     with tempfile.TemporaryDirectory() as scratch, Fleet(pathlib.Path(scratch)) as fleet:
         nodes = fleet.nodes[:count]
         store_contents.configure(nodes, level)
+        if level >= 6:
+            for node in nodes:
+                node.common += level_6_contents.settings(node)
         for half, setting in zip(store_contents.HALVES, (SNAPSHOTS_SOON, NO_SNAPSHOTS),
                                  strict=True):
             for node in nodes:
@@ -43,7 +48,11 @@ def make_stores(into: pathlib.Path, count: int, level: int, server: str, ctl: st
                 node.ready()
             if setting == SNAPSHOTS_SOON:
                 store_contents.define(nodes[0], level)
+                if level >= 6:
+                    level_6_contents.define(nodes[0])
             store_contents.write(nodes[0], level, half)
+            if level >= 6:
+                level_6_contents.write(nodes, half)
             time.sleep(5)  # No release reports its snapshots, or what its followers have stored.
         if ctl:
             subprocess.run([ctl, "--node", f"{nodes[0].host}:{nodes[0].port + HTTP_OFFSET}",

@@ -7,6 +7,7 @@ import subprocess
 import time
 from collections.abc import Iterator
 
+import level_6_contents
 import older_peer
 import pytest
 import store_contents
@@ -52,12 +53,18 @@ def start(nodes: list[Node]) -> None:
         node.ready()
 
 
+def check_store(node: Node, level: int) -> None:
+    if level >= 6:
+        level_6_contents.check_store(node)
+    store_contents.check(node, level)
+
+
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("part", ["single", "three"])
 def test_a_store_opens_after_a_full_stop(fleet: Fleet, part: str, level: int) -> None:
     nodes = with_old_stores(fleet, part, level)
     start(nodes)
-    store_contents.check(nodes[-1], level)
+    check_store(nodes[-1], level)
 
 
 @pytest.mark.parametrize("level", LEVELS)
@@ -65,7 +72,7 @@ def test_two_of_three_nodes_suffice(fleet: Fleet, level: int) -> None:
     nodes = with_old_stores(fleet, "three", level)
     nodes.pop(level % 3)
     start(nodes)
-    store_contents.check(nodes[0], level)
+    check_store(nodes[0], level)
 
 
 @pytest.mark.parametrize("level", [2])
@@ -106,4 +113,6 @@ def test_a_backup_is_restored(fleet: Fleet, tmp_path: pathlib.Path, level: int) 
     node = fleet.nodes[0]
     store_contents.configure([node], level)
     node.start().ready().ctl("restore", tmp_path / "backup")
+    if level >= 6:
+        level_6_contents.check_backup(node)
     store_contents.check(node, level)

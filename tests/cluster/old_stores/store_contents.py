@@ -22,7 +22,7 @@ from paho.mqtt.enums import CallbackAPIVersion
 from warren_cluster import HTTP_OFFSET, wait_until
 
 FOLDER = pathlib.Path(__file__).parent
-LEVELS = range(1, 6)
+LEVELS = range(1, 7)
 FIRST_WITH_BACKUPS = 3
 # A store names the addresses of its peers. These ports are in none of port_blocks.py's blocks.
 CLUSTER_PORTS = (25601, 25602, 25603)
