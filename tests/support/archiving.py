@@ -29,7 +29,7 @@ def time_text(ms: int) -> str:
 
 
 def api(node: Node, login: str = "guest:guest") -> Management:
-    return Management(node.port + HTTP_OFFSET, login)
+    return Management(node.port + HTTP_OFFSET, login, node.host)
 
 
 def address(node: Node, protocol: str) -> tuple[str, int]:
