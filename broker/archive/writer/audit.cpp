@@ -45,8 +45,8 @@ ObjectCount::ObjectCount(std::string timeline, proto::ArchiveRecord record)
       record_(std::move(record)),
       found_(static_cast<std::size_t>(record_.groups_size())) {
   for (const proto::ArchivedGroup& group : record_.groups()) {
-    if (group.base().log_from() == 0) continue;
-    shared_.try_emplace(group.base().log_from());
+    if (group.base().log_from() != 0) shared_.try_emplace(group.base().log_from());
+    // Other groups count this group's shared objects, even after a base has replaced its log.
     log_to_ = std::max(log_to_, group.log_to());
   }
 }

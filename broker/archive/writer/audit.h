@@ -20,7 +20,7 @@ class ObjectCount {
  public:
   ObjectCount(std::string timeline, proto::ArchiveRecord record);
 
-  // The range of numbers that the log objects have; both are 0 if there are none.
+  // The range of numbers that the log objects have; it begins with 0 if there are none.
   Number log_from() const { return shared_.empty() ? 0 : shared_.begin()->first; }
   Number log_to() const { return log_to_; }
   void add(const DataName& name);

@@ -48,7 +48,9 @@ class ArchiveAuditTest : public testing::Test {
   std::string audit_without(std::size_t deleted) const {
     ObjectCount count("T", progress.uploaded());
     for (std::size_t object = 0; object < bucket.size(); ++object)
-      if (object != deleted) count.add(bucket[object]);
+      if (object != deleted &&
+          (bucket[object].kind != Kind::log || bucket[object].number <= count.log_to()))
+        count.add(bucket[object]);
     const Result<void> result = count.check();
     return result ? "" : result.error().text;
   }
@@ -78,6 +80,14 @@ TEST_F(ArchiveAuditTest, NeedsABaseAndItsStateButNotTheLogThatTheyReplace) {
   EXPECT_THAT(audit_without(2), testing::HasSubstr("T/bases/1/"));
   EXPECT_THAT(audit_without(3), testing::HasSubstr("T/states/1/"));
   EXPECT_THAT(audit_without(4), testing::HasSubstr("T/log/"));
+}
+
+TEST_F(ArchiveAuditTest, ListsTheSharedObjectsOfAnIdleGroupThatHasANewBase) {
+  upload_log(5, 2, true);
+  upload_log(10, 1, true);
+  upload_base_and_state(12, 1);
+  EXPECT_EQ(audit_without(bucket.size()), "");
+  EXPECT_THAT(audit_without(0), testing::HasSubstr("T/log/"));
 }
 
 }  // namespace
