@@ -119,7 +119,9 @@ Result<void> ArchiveVerifier::verify(bucket::Bucket& bucket, std::optional<std::
     return !stop.stop_requested();
   };
   const Result<archive::ReadProgress> read = archive::verify(bucket, *moment, on_progress);
-  if (on_verified_ && moment->is_newest && !stop.stop_requested())
+  // Only archive::damaged_object has this code. A bucket's outage says nothing about the objects.
+  const bool has_result = read || read.error().code == ReplyCode::internal_error;
+  if (on_verified_ && has_result && moment->is_newest && !stop.stop_requested())
     on_verified_({latest()->url, moment->timeline, moment->time_ms, read.has_value()});
   if (!read) return std::unexpected(read.error());
   on_progress(*read);

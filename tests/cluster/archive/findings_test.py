@@ -1,5 +1,6 @@
 """The advice of the archive's findings ends them. writing_test.py covers an outage."""
 
+import os
 import pathlib
 import shutil
 
@@ -190,6 +191,17 @@ def test_a_failed_verification_is_reported_until_one_passes(
         for path, content in catalog_log.items():
             path.write_bytes(content)
         two.ctl("verify_archive")
+
+
+def test_an_error_of_the_bucket_is_no_failed_verification(
+        fleet: Fleet, url: str, folder: pathlib.Path) -> None:
+    node = fleet.nodes[0].start().ready()
+    archiving.start(node, url)
+    for path in folder.glob("*/log/*/*-0"):
+        os.truncate(path, 2 << 30)  # the folder refuses to read it
+    assert "too large" in node.ctl("verify_archive", code=archiving.REFUSED)
+    await_moment(node)
+    assert "verif" not in (status(node)["problem"] or "")
 
 
 def test_an_excessive_duration_is_refused_with_its_range(fleet: Fleet, url: str) -> None:
