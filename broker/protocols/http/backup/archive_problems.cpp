@@ -51,7 +51,9 @@ void add_archive_problems(const archive::Status& status, std::uint64_t now_ms,
     problems.push_back({.kind = "archive_failing",
                         .summary = fmt::format("{} is failing: {}.", subject, status.problem),
                         .action = "Correct the cause. The archive then continues by itself."});
-  if (status.state == behind || (status.state == starting && status.lag_ms > longest_first_copy_ms))
+  // A node that has just started is in the state `starting` too, but knows of no copy.
+  const bool is_copying = status.state == starting && status.copying_groups > 0;
+  if (status.state == behind || (is_copying && status.lag_ms > longest_first_copy_ms))
     problems.push_back(
         {.kind = "archive_behind",
          .summary =

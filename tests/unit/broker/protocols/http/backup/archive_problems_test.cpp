@@ -25,7 +25,9 @@ TEST(ArchiveProblems, FollowTheStateAndNameTheCauseFirst) {
   for (const auto state : {off, starting, current})
     EXPECT_EQ(archive_findings({.state = state}), "");
   EXPECT_EQ(archive_findings({.state = behind}), "archive_behind");
-  EXPECT_EQ(archive_findings({.state = starting, .lag_ms = 3'600'001}), "archive_behind");
+  EXPECT_EQ(archive_findings({.state = starting, .lag_ms = 3'600'001, .copying_groups = 1}),
+            "archive_behind");
+  EXPECT_EQ(archive_findings({.state = starting, .lag_ms = 3'600'001}), "") << "after a restart";
   EXPECT_EQ(archive_findings({.state = starting, .problem = "full"}), "archive_failing");
   EXPECT_EQ(archive_findings({.state = behind, .problem = "full"}),
             "archive_failing archive_behind");
