@@ -78,7 +78,7 @@ std::uint64_t ObjectCount::shared_from(Number from) const {
 Result<void> ObjectCount::check() const {
   const auto missing = [this](DataName::Kind kind, raft::GroupId group, Number number) {
     return fail(
-        ReplyCode::precondition_failed,
+        objects_deleted,
         fmt::format("objects under {} were deleted, so recent moments cannot be restored. Check "
                     "the bucket's lifecycle rules. Then put the objects back, or run 'warrenctl "
                     "stop_archive' and start it again, with the same --keep and --interval",

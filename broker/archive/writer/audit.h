@@ -15,6 +15,9 @@
 
 namespace warren::archive {
 
+// The code of the audit's finding. No error of a bucket has it.
+constexpr ReplyCode objects_deleted = ReplyCode::internal_error;
+
 // Pure.
 class ObjectCount {
  public:

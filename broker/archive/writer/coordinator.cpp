@@ -93,8 +93,10 @@ void Coordinator::tick() {
   jobs_->allow_retries();
   advance();
   if (progress_->has_news() && now() - work_.recorded_at >= 2 * setting_.interval) write_record();
-  if (!work_.audit.is_running && work_.prune.begin(now())) prune();
-  if (!work_.prune.is_running && work_.audit.begin(now())) audit();
+  if (work_.audit.is_running || work_.prune.is_running) return;
+  // With a long interval, both may be due at every tick.
+  const bool prunes = work_.prune.due_at < work_.audit.due_at;
+  if ((prunes ? work_.prune : work_.audit).begin(now())) prunes ? prune() : audit();
 }
 
 void Coordinator::tick_for_next_cut() {
@@ -271,10 +273,10 @@ void Coordinator::write_record() {
 void Coordinator::audit() {
   const auto on_audited = [this](const Result<void>& result, std::uint64_t listed) {
     problems_.note("audit", result, now());
+    if (!result && result.error().code != objects_deleted)
+      return work_.audit.end(now() + failure_delay);
     const Milliseconds rest = rest_per_audited_object * static_cast<std::int64_t>(listed);
-    const Milliseconds period = with_.config.claim_period;
-    work_.audit.end(now() +
-                    (result ? std::max(rest, period) : std::min(rest + failure_delay, period)));
+    work_.audit.end(now() + std::max(rest, result ? with_.config.claim_period : failure_delay));
   };
   audit_objects(*bucket_, name_, progress_->uploaded(), on_audited);
 }
