@@ -227,7 +227,7 @@ void Archiver::Parts::stop_archive(const Done<void>& done) {
     const auto on_deleted = [=](Result<void> deleted) {
       if (!deleted && deleted.error().code == ReplyCode::not_found)
         deleted.error().text = "the cluster has no archive";
-      if (!deleted || (is_archived && last.problem.empty())) return done(std::move(deleted));
+      if (!deleted || is_archived) return done(std::move(deleted));
       done(bad_order(fmt::format(
           "the archive is stopped, but may lack the latest changes, because it {}. 'warrenctl "
           "verify_archive {}' shows what can be restored",
@@ -236,8 +236,7 @@ void Archiver::Parts::stop_archive(const Done<void>& done) {
     define(catalog::DeleteParameter{"", catalog::internal_component, catalog::archive_parameter},
            on_deleted);
   };
-  await_last_moment(status().problem.empty() ? long_last_moment_limit : short_last_moment_limit,
-                    stop);
+  await_last_moment(long_last_moment_limit, stop);
 }
 
 void Archiver::Parts::on_verified(const VerifiedMoment& moment) {

@@ -61,10 +61,12 @@ void Coordinator::set_setting(const Setting& setting) {
     work_.prune.due_at = std::min<BootTime>(work_.prune.due_at, now() + prune_period(setting_));
 }
 
+// Changes do not count as archived while it is known that they cannot be restored.
 proto::HurryReply Coordinator::hurry() {
   proto::HurryReply reply;
   reply.set_now(stamp());
-  if (progress_) reply.set_archived_until(progress_->summary().unchanged_until());
+  if (progress_ && is_claimed_ && !lacks_objects_ && setting_.unverified_ms == 0)
+    reply.set_archived_until(progress_->summary().unchanged_until());
   tick();
   return reply;
 }
@@ -275,6 +277,7 @@ void Coordinator::audit() {
     problems_.note("audit", result, now());
     if (!result && result.error().code != objects_deleted)
       return work_.audit.end(now() + failure_delay);
+    lacks_objects_ = !result;
     const Milliseconds rest = rest_per_audited_object * static_cast<std::int64_t>(listed);
     work_.audit.end(now() + std::max(rest, result ? with_.config.claim_period : failure_delay));
   };

@@ -73,6 +73,7 @@ class Coordinator {
   Problems problems_;
   std::string logged_problem_;
   bool is_claimed_ = false;
+  bool lacks_objects_ = false;  // by the last complete audit
   struct {
     Work claim, cut, record, audit, prune{.due_at = never};
     BootTime cut_at{}, recorded_at{};  // when they last succeeded

@@ -139,6 +139,8 @@ def test_a_disk_from_before_a_new_start_of_the_archive_halts_it(fleet: Fleet, ur
     for path in set(timeline.glob("records/*/*")) - earlier:  # as if the folder had been away
         path.unlink()
     await_status(node.start().ready(), lambda found: found["state"] == "halted")
+    assert "may lack the latest changes" in node.ctl("stop_archive", code=archiving.REFUSED)
+    assert status(node)["state"] == "off"
 
 
 @pytest.mark.slow

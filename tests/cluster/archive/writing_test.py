@@ -323,13 +323,38 @@ def test_a_stopped_archive_stays_and_can_be_started_again(
     assert node.bodies("q1") == "012"
 
 
-def test_stopping_an_archive_that_lacks_changes_is_no_success(
+def test_a_problem_that_has_just_ended_does_not_fail_the_stop(
         fleet: Fleet, folder: pathlib.Path) -> None:
+    """A new coordinator gets no moment before its next attempt to read the archive."""
     node = fleet.nodes[0].start().ready()
     mount = folder.with_name("mount")
     mount.symlink_to(folder)
     archiving.start(node, f"file:{mount}/orders")
     mount.unlink()
+    await_status(node.kill().start().ready(), lambda found: found["problem"])
+    mount.symlink_to(folder)
+    node.ctl("stop_archive")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fault", ["outage", "deletion", "damage"])
+def test_stopping_an_archive_that_lacks_changes_is_no_success(
+        fleet: Fleet, folder: pathlib.Path, fault: str) -> None:
+    node = fleet.nodes[0].start().ready()
+    mount = folder.with_name("mount")
+    mount.symlink_to(folder)
+    archiving.start(node, f"file:{mount}/orders")
+    if fault == "outage":
+        mount.unlink()
+    elif fault == "deletion":
+        node.kill()
+        for path in folder.glob("*/*/log/*/*"):
+            path.unlink()
+        node.start().ready()
+    else:
+        for path in folder.glob("*/*/log/*/*"):
+            path.write_bytes(bytes(path.stat().st_size))
+        node.ctl("verify_archive", code=REFUSED)
     await_status(node, lambda found: found["problem"], changing=True)
     told = node.ctl("stop_archive", code=REFUSED)
     assert "may lack the latest changes" in told and "Interval: 100ms" in told
