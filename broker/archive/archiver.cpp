@@ -14,7 +14,6 @@
 #include "broker/cluster/lane/lanes.h"
 #include "broker/peers/ask_all.h"
 #include "broker/runtime/aligned_wait.h"
-#include "broker/runtime/log.h"
 
 namespace warren::archive {
 
@@ -100,6 +99,7 @@ class Archiver::Parts {
   Result<std::shared_ptr<bucket::Bucket>> bucket_at(const std::string& url);
   void look();
   void coordinate(const Setting& setting, const catalog::Snapshot& catalog);
+  void store_verified(Setting setting, const catalog::Snapshot& catalog);
   void check_nodes(const std::string& url, const Timeline& timeline, const Done<void>& done);
   void define(catalog::Command command, const Done<void>& done);
 
@@ -115,6 +115,8 @@ class Archiver::Parts {
   std::optional<Coordinator> coordinator_;
   std::optional<BucketClient> starting_;
   std::list<std::optional<LastMoment>> last_moments_;
+  VerifiedMoment verified_;  // the latest one
+  bool must_store_verified_ = false;
   runtime::Timer timer_;
 };
 
@@ -131,6 +133,7 @@ void Archiver::Parts::look() {
                [this] { look(); });
   const auto catalog = around_.node_status.catalog();
   const auto setting = catalog ? setting_of(*catalog) : std::nullopt;
+  if (setting) store_verified(*setting, *catalog);
   if (setting && setting->halted.empty()) return coordinate(*setting, *catalog);
   coordinator_.reset();
   participant_.on_no_archive();
@@ -240,18 +243,22 @@ void Archiver::Parts::stop_archive(const Done<void>& done) {
 }
 
 void Archiver::Parts::on_verified(const VerifiedMoment& moment) {
-  const auto catalog = around_.node_status.catalog();
-  auto setting = catalog ? setting_of(*catalog) : std::nullopt;
-  if (!timer_.is_active() || !setting || plain_url(setting->url) != plain_url(moment.url) ||
-      setting->timeline(*catalog).name() != moment.timeline)
+  verified_ = moment;
+  must_store_verified_ = true;
+  if (timer_.is_active()) look();
+}
+
+// After a failed command, the next look() tries again.
+void Archiver::Parts::store_verified(Setting setting, const catalog::Snapshot& catalog) {
+  if (!std::exchange(must_store_verified_, false) ||
+      plain_url(setting.url) != plain_url(verified_.url) ||
+      setting.timeline(catalog).name() != verified_.timeline)
     return;
-  const std::uint64_t unverified_ms = moment.has_passed ? 0 : moment.time_ms;
-  if (std::exchange(setting->unverified_ms, unverified_ms) == unverified_ms) return;
-  define(change_setting(*catalog, *setting), [](const Result<void>& stored) {
-    if (!stored)
-      runtime::log_warning("the archive's status lacks the result of this verification: {}",
-                           stored.error().text);
-  });
+  const std::uint64_t unverified_ms = verified_.has_passed ? 0 : verified_.time_ms;
+  if (std::exchange(setting.unverified_ms, unverified_ms) == unverified_ms) return;
+  around_.define(change_setting(catalog, setting), inbox_.to([this](const auto& outcome) {
+    if (!without_outcome(outcome)) must_store_verified_ = true;
+  }));
 }
 
 Archiver::Archiver(Config config, Surroundings around)

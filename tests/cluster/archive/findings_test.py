@@ -195,6 +195,24 @@ def test_a_failed_verification_is_reported_until_one_passes(
         two.ctl("verify_archive")
 
 
+@pytest.mark.slow
+def test_a_verification_without_a_quorum_is_reported_afterwards(
+        fleet: Fleet, url: str, folder: pathlib.Path) -> None:
+    one, *others = fleet.start(3)
+    archiving.start(one, url)
+    for node in others:
+        node.kill()
+    one.says("have no majority")
+    for path in folder.glob("*/log/*/*-0"):
+        path.write_bytes(bytes(path.stat().st_size))
+    one.ctl("verify_archive", code=archiving.REFUSED)
+    # This command fails after the one that stores the result.
+    assert api(one).ask("PUT", "vhosts/refused").status >= 400
+    for node in others:
+        node.start()
+    await_status(others[0].ready(), lambda found: "verif" in (found["problem"] or ""))
+
+
 def test_an_error_of_the_bucket_is_no_failed_verification(
         fleet: Fleet, url: str, folder: pathlib.Path) -> None:
     node = fleet.nodes[0].start().ready()
