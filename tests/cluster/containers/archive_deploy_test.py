@@ -153,6 +153,8 @@ def test_the_job_never_restarts_a_halted_archive(render, tmp_path, node):  # noq
 def test_an_alert_misses_the_metrics_of_a_configured_archive():
     monitoring = {"serviceMonitor": {"enabled": True}, "prometheusRule": {"enabled": True}}
     assert "WarrenArchiveOff" not in helm(monitoring, "template").stdout
+    own_scraping = helm({"prometheusRule": {"enabled": True}} | ARCHIVE, "template").stdout
+    assert "WarrenArchiveFailing" in own_scraping and "WarrenArchiveOff" not in own_scraping
     text = helm(monitoring | ARCHIVE, "template").stdout
     [job] = re.findall(r"replacement: (warren/\S+)", text)
     assert f'expr: absent(warren_archive_state{{job="{job}"}})' in text

@@ -13,7 +13,8 @@ metadata:
 spec:
   groups:
     {{- toYaml $groups | nindent 4 }}
-    {{- if include "warren.archiveUrl" . }}
+    {{- /* Only the chart's ServiceMonitor sets this job. */}}
+    {{- if and (.Values.serviceMonitor | default dict).enabled (include "warren.archiveUrl" .) }}
     - name: warren-configured-archive
       rules:
         - alert: WarrenArchiveOff
