@@ -14,6 +14,7 @@ namespace {
 
 constexpr Milliseconds survey_time_limit{1000}, release_time_limit{6000};
 constexpr int rest_per_pause = 20;
+constexpr Milliseconds longest_rest{2000};
 
 void add_leaders(Leaders& leaders, NodeId node, const Positions& positions) {
   for (const proto::GroupPosition& one : positions)
@@ -42,6 +43,10 @@ struct CutTaker::Round {
   bool has_diverged = false;
   Leaders confirmed;
 };
+
+BootTime CutTaker::rest_after(BootTime pause) {
+  return std::min<BootTime>(rest_per_pause * pause, longest_rest);
+}
 
 // A node that leads nothing is not waited for.
 void CutTaker::survey(const proto::ArchiveSurveyRequest& request, std::size_t groups,
@@ -102,9 +107,8 @@ void CutTaker::cut(const proto::ReleaseCommitsRequest& request, const Leaders& s
 }
 
 void CutTaker::on_released(const Round& round, const Done<Leaders>& done) {
-  next_cut_at_ =
-      round.held_at +
-      rest_per_pause * std::min<BootTime>(round.released_at - round.held_at, hold_limit_);
+  next_cut_at_ = round.held_at +
+                 rest_after(std::min<BootTime>(round.released_at - round.held_at, hold_limit_));
   // The limit falls slowly, so that a slow network spoils few cuts.
   hold_limit_ = std::clamp(round.has_expired ? 2 * hold_limit_ : hold_limit_ * 31 / 32,
                            config_.shortest_hold, config_.longest_hold);

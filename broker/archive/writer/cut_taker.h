@@ -35,7 +35,9 @@ class CutTaker {
 
   // Finds the leaders of the first `groups` groups, and pauses nobody.
   void survey(const proto::ArchiveSurveyRequest& request, std::size_t groups, Done<Leaders> done);
-  // However slowly a node answers, holds take only a small share of the time.
+  // The least time between the starts of two cuts. It keeps the holds to a small share of the
+  // time, but is so short that one spoilt cut makes no gap.
+  static BootTime rest_after(BootTime pause);
   BootTime next_cut_at() const { return next_cut_at_; }
   // Returns the same groups at an instant after this call.
   void cut(const proto::ReleaseCommitsRequest& request, const Leaders& surveyed,
