@@ -357,10 +357,11 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
   rollback_guard_ = std::make_unique<cluster::RollbackGuard>(
       member.disk,
       cluster::RollbackGuard::Parts{backend_->backend().lanes(), *peers_, status_, *history_});
+  // start_archive needs an answer from every node that has joined its peers.
+  archive_->start(backend_->backend(), *peers_, member.disk, *history_);
   peers_->join(belonging->cluster_id, status_.self, *rollback_guard_, backend_->snapshots());
   rollback_guard_->start();
   query_server_->start(*peers_, backend_->backend().lanes());
-  archive_->start(backend_->backend(), *peers_, member.disk, *history_);
   metrics_->on_loaded(backend_->backend().lanes());
   lifecycle_->on_loaded(*belonging, backend_->backend().lanes());
   // Once the store is marked, the older node is the one that has to give way.

@@ -36,6 +36,9 @@ Participant::Participant(const Config& config, const Surroundings& around)
       inbox_(around.lanes.of(catalog_group_id).reactor()) {
   for (std::size_t lane = 0; lane < around.lanes.size(); ++lane)
     holds_.emplace_back(config, around.lanes.at(lane));
+  // Nobody repeats this query, so it must be able to wait for the reactor of a starting node.
+  around.wire.answers().on<CheckBucketQuery>(
+      inbox_.to(std::bind_front(&Participant::on_check, this)));
 }
 
 CommitHold& Participant::hold_of(const cluster::Lane& lane) {
@@ -65,7 +68,6 @@ void Participant::start() {
   answers.on<CheckHistoryQuery>(inbox_.to([this](const auto& request, const auto& respond) {
     respond(check_own_history(around_, request.witnesses()));
   }));
-  answers.on<CheckBucketQuery>(inbox_.to(std::bind_front(&Participant::on_check, this)));
 }
 
 void Participant::stop() {
