@@ -139,11 +139,11 @@ void Coordinator::on_loaded(const Result<StartingPoint>& start) {
   if (!start) return on_checked(std::unexpected(start.error()));
   if (start->number > with_.last_number) return on_foreign_record();
   if (progress_) return on_checked({});
-  find_rollback(with_.around, start->record.witnesses(),
-                inbox_.to([this, record = start->record](const Result<bool>& is_rolled_back) {
+  find_rollback(with_.around, start->record.witnesses(), inbox_,
+                [this, record = start->record](const Result<bool>& is_rolled_back) {
                   if (!is_rolled_back) return on_checked(std::unexpected(is_rolled_back.error()));
                   *is_rolled_back ? on_foreign_record() : continue_from(record);
-                }));
+                });
 }
 
 // Unless a successor has written it, that record is from a future that this cluster has lost.

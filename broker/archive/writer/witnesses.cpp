@@ -1,17 +1,34 @@
 #include "broker/archive/writer/witnesses.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <memory>
 #include <utility>
 #include <vector>
 
 #include "broker/cluster/membership/node_status.h"
-#include "broker/peers/ask_all.h"
+#include "broker/peers/wire.h"
 #include "storage/integrity/store_history.h"
 
 namespace warren::archive {
 
 namespace {
+
 constexpr Milliseconds history_check_time_limit{3000};
+
+// During a move, the former members may be the only ones with the group's data.
+std::vector<VoterDisks> voter_disks_of(const catalog::Snapshot& catalog) {
+  std::vector<VoterDisks> groups;
+  catalog.for_each_group([&groups](const catalog::GroupInfo& group) {
+    VoterDisks& disks = groups.emplace_back();
+    for (const auto* members : {&group.desired, &group.former})
+      for (const catalog::MemberAssignment& member : *members)
+        if (member.voter) disks.insert(member.disk);
+  });
+  return groups;
+}
+
 }  // namespace
 
 proto::ArchiveWitness own_witness(const Surroundings& around) {
@@ -34,30 +51,54 @@ proto::CheckHistoryReply check_own_history(const Surroundings& around, const Wit
   return reply;
 }
 
-Result<bool> shows_rollback(std::span<const proto::CheckHistoryReply> replies,
-                            std::size_t members) {
-  using Reply = proto::CheckHistoryReply;
-  const auto lost = std::ranges::count_if(replies, &Reply::has_lost_position);
-  if (lost == 0 || std::ranges::any_of(replies, &Reply::has_position)) return false;
-  if (std::cmp_greater_equal(lost, members)) return true;
-  return fail(ReplyCode::internal_error,
-              "a node's disk has gone back in time, and only a node that is down can tell whether "
-              "the cluster still has the archived changes. Start that node, or remove it");
+Result<bool> shows_rollback(const WitnessReplies& replies, std::span<const VoterDisks> groups) {
+  Result<bool> verdict = false;
+  for (std::size_t group = 0; group < groups.size(); ++group) {
+    std::size_t kept = 0, lost = 0, silent = 0;
+    for (const DiskId disk : groups[group]) {
+      const auto witness = replies.find(disk);
+      if (witness == replies.end()) continue;
+      const auto& reply = witness->second;
+      if (!reply) ++silent;
+      if (reply && reply->has_position()) ++kept;
+      if (reply && reply->has_lost_position()) ++lost;
+    }
+    if (kept > 0 || 2 * (lost + silent) <= groups[group].size()) continue;
+    if (silent == 0) return true;
+    verdict = fail(ReplyCode::internal_error,
+                   fmt::format("only a node that does not answer can tell whether group {} still "
+                               "has the archived changes. Start that node, or remove it",
+                               group));
+  }
+  return verdict;
 }
 
-void find_rollback(const Surroundings& around, const Witnesses& witnesses, const Done<bool>& done) {
-  if (witnesses.empty() || check_own_history(around, witnesses).has_position()) return done(false);
-  std::size_t members = 0;
-  around.node_status.catalog()->for_each_node([&](const catalog::NodeInfo& node) {
-    if (std::ranges::contains(witnesses, node.disk.value, &proto::ArchiveWitness::disk)) ++members;
-  });
+void find_rollback(const Surroundings& around, const Witnesses& witnesses, const Inbox& inbox,
+                   const Done<bool>& done) {
+  struct Inquiry {
+    std::vector<VoterDisks> groups;
+    Done<bool> done;
+    WitnessReplies replies{};
+    std::size_t open = 0;
+  };
+  const auto catalog = around.node_status.catalog();
+  const auto inquiry = std::make_shared<Inquiry>(voter_disks_of(*catalog), done);
   proto::CheckHistoryRequest request;
   *request.mutable_witnesses() = witnesses;
-  peers::ask_all<CheckHistoryQuery>(
-      around.wire, request, history_check_time_limit,
-      [members, done](const std::vector<proto::CheckHistoryReply>& replies) {
-        done(shows_rollback(replies, members));
-      });
+  catalog->for_each_node([&](const catalog::NodeInfo& node) {
+    if (!std::ranges::contains(witnesses, node.disk.value, &proto::ArchiveWitness::disk)) return;
+    inquiry->replies[node.disk] = std::nullopt;
+    ++inquiry->open;
+    const auto on_reply = [inquiry, disk = node.disk](const auto& reply) {
+      inquiry->replies[disk] = reply;
+      const Result<bool> verdict = shows_rollback(inquiry->replies, inquiry->groups);
+      if ((--inquiry->open == 0 || verdict) && inquiry->done)
+        std::exchange(inquiry->done, nullptr)(verdict);
+    };
+    around.wire.ask<CheckHistoryQuery>(node.id, request, history_check_time_limit,
+                                       inbox.to(on_reply));
+  });
+  if (inquiry->open == 0) done(false);
 }
 
 }  // namespace warren::archive

@@ -3,10 +3,13 @@
 // catalog's reactor. docs/internals/decisions/0074-the-archive.md.
 #pragma once
 
-#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
 #include <span>
 
 #include "broker/archive/archiver.h"
+#include "broker/archive/writer/inbox.h"
 #include "broker/archive/writer/queries.h"
 
 namespace warren::archive {
@@ -14,10 +17,16 @@ namespace warren::archive {
 proto::ArchiveWitness own_witness(const Surroundings& around);
 proto::CheckHistoryReply check_own_history(const Surroundings& around, const Witnesses& witnesses);
 
-// One disk that has its position is enough, because the others recover from it. After a loss, it
-// fails until all `members`, the witnesses that are still in the cluster, have replied. Pure.
-Result<bool> shows_rollback(std::span<const proto::CheckHistoryReply> replies, std::size_t members);
-// Asks the nodes, unless this one has its position. `done` runs on any thread, possibly at once.
-void find_rollback(const Surroundings& around, const Witnesses& witnesses, const Done<bool>& done);
+// By witness: nullopt until it has replied.
+using WitnessReplies = std::map<DiskId, std::optional<proto::CheckHistoryReply>>;
+using VoterDisks = std::set<DiskId>;
+
+// True if a majority of some group's voters have lost their positions, and none has its own, from
+// which the others would recover. Fails while that depends on an absent reply. Pure.
+Result<bool> shows_rollback(const WitnessReplies& replies, std::span<const VoterDisks> groups);
+// Asks the witnesses, and waits only for those that decide. `done` runs through `inbox`, or at
+// once.
+void find_rollback(const Surroundings& around, const Witnesses& witnesses, const Inbox& inbox,
+                   const Done<bool>& done);
 
 }  // namespace warren::archive
