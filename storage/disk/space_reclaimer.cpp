@@ -44,7 +44,7 @@ constexpr std::uint64_t quiet_writes = 500;
 constexpr std::uint64_t quiet_bytes = 128u << 10;  // the acks of some ten thousand messages
 constexpr seconds quiet_time{8};
 // Level 0 is compacted at 4 tables, and slows writes down at 60.
-constexpr std::size_t crowded_tables = 20, merged_tables = 10;
+constexpr std::size_t crowded_tables = 20, max_merged_tables = 10;
 
 std::uint64_t property(const Database& database, rocksdb::ColumnFamilyHandle* family,
                        const std::string& name) {
@@ -266,8 +266,13 @@ bool SpaceReclaimer::merge_past_damage() {
     const auto& newest_first = log.levels.front().files;
     if (newest_first.size() < crowded_tables) return true;
     std::vector<std::string> names;
-    for (const rocksdb::SstFileMetaData& table : std::span(newest_first).first(merged_tables))
+    std::uint64_t bytes = 0;
+    for (const rocksdb::SstFileMetaData& table : std::span(newest_first).first(max_merged_tables)) {
+      // Otherwise each merge would rewrite the output of all earlier ones.
+      if (names.size() >= 2 && table.size > bytes) break;
       names.push_back(table.name);
+      bytes += table.size;
+    }
     rocksdb::CompactionOptions options;
     options.compression = rocksdb::kNoCompression;
     // It fails while RocksDB retries its own compaction, which pauses for a second each time.

@@ -503,19 +503,29 @@ TEST_F(SpaceReclaimerTest, ADamagedTableLetsNoTablesCollectUntilWritesStop) {
       << "damage";
   const auto reclaimer = keeper();
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(120);
+  std::string large_table;
   for (std::uint64_t index = 11; index <= 50; ++index) {
     // As after a repair. It also makes all tables overlap, as those of several groups do.
     store.log->rewrite_entry(group_one, make_entry(1, 1, "repaired"), [] {});
     if (index == 35) {
       ASSERT_TRUE(db.Delete({}, log, log_key(group_one, Index(12), 0)).ok());
     }
+    for (std::uint64_t other = 1; index == 25 && other <= 500; ++other) {
+      const std::string key = log_key(raft::GroupId(2), Index(other), 0);
+      ASSERT_TRUE(db.Put({}, log, key, body(other).substr(0, 200)).ok());
+    }
     append(index, index);
+    if (index == 25) {
+      db.GetColumnFamilyMetaData(log, &files);
+      large_table = files.levels.at(0).files.at(0).name;
+    }
     while (tables() >= 20) {
       ASSERT_LT(std::chrono::steady_clock::now(), deadline);
       reclaimer->look();
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
     }
   }
+  EXPECT_TRUE(std::filesystem::exists(dir.path() + large_table)) << "it was merged with small ones";
   EXPECT_EQ(stored(1), "repaired");
   for (std::uint64_t index = 11; index <= 50; ++index)
     EXPECT_EQ(stored(index), index == 12 ? "none" : body(index)) << index;
