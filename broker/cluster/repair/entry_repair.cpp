@@ -28,6 +28,11 @@ bool is_undecodable(const raft_group::Group& group, const raft::Entry& entry) {
   return group.replica().names(EntryIndex(entry.index.value)) && !queue_group::contents_of(entry);
 }
 
+bool is_on_node_of_learner(Lane& lane, raft::GroupId group, const raft::MemberId& member) {
+  const raft::Configuration members = lane.groups().driver().status(group).configuration;
+  return std::ranges::count(members.learners, member.node, &raft::MemberId::node) > 0;
+}
+
 }  // namespace
 
 EntryRepair::EntryRepair(Lane& lane, raft_group::DiskGroupStore& store, peers::Wire& wire,
@@ -105,7 +110,10 @@ void EntryRepair::answer(const proto::FetchEntryRequest& request,
   if (!status || key.second > status->applied) return respond({});
   read_own(key, [this, key, respond = std::move(respond)](const storage::ReadEntry& read,
                                                           raft::Index trimmed_through) {
-    if (!read.error.empty()) on_damage({key.first, key.second, read.error});
+    if (!read.error.empty()) {
+      on_damage({key.first, key.second, read.error});
+      return respond({});  // with `trimmed_through`, the reply would deny having a copy
+    }
     proto::FetchEntryReply reply;
     if (read.entry) peers::encode(*read.entry, *reply.mutable_entry());
     reply.set_trimmed_through(trimmed_through.value);
@@ -175,12 +183,16 @@ void EntryRepair::ask_next(Key key) {
   proto::FetchEntryRequest request;
   request.set_group(key.first.value);
   request.set_index(key.second.value);
-  const auto on_lane = [this, key](std::optional<proto::FetchEntryReply>& reply) {
+  // A learner gets its entries from the voters, and its first copy may take hours. If its node is
+  // also a voter, that voter's disk is lost.
+  const bool is_learner = find(key) != nullptr && is_on_node_of_learner(lane_, key.first, member);
+  const auto on_lane = [this, key, is_learner](std::optional<proto::FetchEntryReply>& reply) {
     if (reply && reply->has_entry() &&
         use(key, {peers::decode(*reply->mutable_entry()), raft::Index(reply->trimmed_through())}))
       return;
-    // A replica that is starting or catching up replies with neither field.
-    repairs_.at(key).may_have_copy |= !reply || reply->has_entry() || reply->trimmed_through() == 0;
+    // A replica that is starting, catching up or unable to read replies with neither field.
+    const bool is_unknown = !reply || reply->trimmed_through() == 0;
+    repairs_.at(key).may_have_copy |= (reply && reply->has_entry()) || (is_unknown && !is_learner);
     ask_next(key);
   };
   wire_.ask<peers::FetchEntry>(
@@ -189,7 +201,7 @@ void EntryRepair::ask_next(Key key) {
       });
 }
 
-// Reads that learn of a lost entry drop its messages, so every member must have denied having it.
+// Reads that learn of a lost entry drop its messages, so every voter must have denied having it.
 // An entry that may be lost and that no read needs is not reported as damage.
 void EntryRepair::on_all_asked(Key key) {
   const Repair& repair = repairs_.at(key);

@@ -10,6 +10,7 @@ import subprocess
 import time
 import urllib.request
 
+import catching_up
 import pytest
 import timing
 from fleet import SECRET, wait_until
@@ -103,9 +104,11 @@ def replace_entry(node, index, record):
     store = call("open_column_families", options, bytes(node.data / "store"), 4, names,
                  (ctypes.c_void_p * 4)(*[options] * 4), families, ctypes.byref(error))
     key = struct.pack(">IQI", 1, index, 0)
-    value = () if record is None else (record, ctypes.c_size_t(len(record)))
-    call("put_cf" if value else "delete_cf", store, call("writeoptions_create"),
-         ctypes.c_void_p(families[1]), key, ctypes.c_size_t(len(key)), *value, ctypes.byref(error))
+    # The key of an entry that came with a snapshot ends in another generation than 0.
+    name, argument = (("put_cf", record) if record
+                      else ("delete_range_cf", struct.pack(">IQI", 1, index + 1, 0)))
+    call(name, store, call("writeoptions_create"), ctypes.c_void_p(families[1]), key,
+         ctypes.c_size_t(len(key)), argument, ctypes.c_size_t(len(argument)), ctypes.byref(error))
     for family in families:
         call("column_family_handle_destroy", ctypes.c_void_p(family))
     call("close", store)
@@ -279,8 +282,10 @@ def test_a_single_node_names_the_queue_of_an_entry_that_it_cannot_decode(fleet):
 
 
 @pytest.mark.slow
-def test_an_entry_from_before_a_forced_recovery_is_awaited_from_a_stopped_replica(fleet):
-    one, two, three = fleet.start(3, *SETTINGS, SECRET, "warren.queue_groups = 1")
+@pytest.mark.parametrize("fault", ["stopped", "unable to read"])
+def test_an_entry_from_before_a_forced_recovery_is_awaited_from_a_replica(fleet, fault):
+    one, two, three = fleet.start(3, *SETTINGS, SECRET, "warren.queue_groups = 1",
+                                  catching_up.FIXED_LEADERS)
     small = publish_small(one)
     for node in (two, three):
         node.wipe()
@@ -289,13 +294,23 @@ def test_an_entry_from_before_a_forced_recovery_is_awaited_from_a_stopped_replic
     for node in (two, three):
         node.start()
     one.at_rest(3)
-    for node in (one, two):
+    for node in (one, two, three):
         write_files(node)
     three.kill()
+    if fault == "unable to read":
+        table = next(file for file in (three.data / "store").glob("*.sst")
+                     if small[COUNT // 2] in file.read_bytes())
+        intact = damaged = table.read_bytes()
+        for message in small[COUNT // 2 - 20:COUNT // 2]:  # one of them is in that entry
+            damaged = damaged.replace(message, bytes(len(message)))
+        table.write_bytes(damaged)
     for node in (one, two):
         delete_entry(node.kill(), COUNT // 2)
     two.start()
-    lead(one.start().ready(), "small")
+    one.start()
+    if fault == "unable to read":
+        catching_up.await_sync(three.start().ready(), one.ready())
+    lead(one.ready(), "small")
     with one.connect() as connection:
         received = []
         connection.channel().basic_consume("small", lambda *delivery: received.append(delivery[3]))
@@ -305,13 +320,17 @@ def test_an_entry_from_before_a_forced_recovery_is_awaited_from_a_stopped_replic
 
         wait_for(lambda: "Affected: 1 messages of queue 'small'" in one.log() + two.log(),
                  "the leader to wait for the entry")
-        three.start()
+        if fault == "stopped":
+            three.start()
+        else:
+            with table.open("r+b") as opened:
+                opened.write(intact)
         wait_for(lambda: len(received) >= COUNT, "all messages")
     assert received == small
 
 
-def lose_a_message_in_a_forced_recovery(fleet, restarts_others=False):
-    """Returns the remaining node, which has delivered all other messages."""
+def lose_a_message_in_a_forced_recovery(fleet):
+    """Returns the remaining node, the wiped nodes, and the messages that were published."""
     one, *others = fleet.start(3, *SETTINGS, SECRET, "warren.queue_groups = 1")
     small = publish_small(one)
     write_files(one)
@@ -320,25 +339,44 @@ def lose_a_message_in_a_forced_recovery(fleet, restarts_others=False):
     delete_entry(one.kill(), COUNT // 2)
     one.starts_and_says("have no majority")
     one.ctl("force_recovery", "fleet")
-    if restarts_others:
-        for node in others:
-            node.start()
-        one.at_rest(3)
-    with one.connect() as connection:
+    return one, others, small
+
+
+def consume_all_but_one(node, small):
+    with node.connect() as connection:
         deliveries = connection.channel().consume("small", inactivity_timeout=timing.HANG_S)
         received = [next(deliveries)[2] for _ in small[1:]]
     assert received == [message for message in small if message in received]
-    return one
 
 
 @pytest.mark.parametrize("replicas", [1, 3])
 def test_an_entry_that_is_missing_since_before_a_forced_recovery_blocks_nothing(fleet, replicas):
-    lose_a_message_in_a_forced_recovery(fleet, restarts_others=replicas > 1)
+    one, others, small = lose_a_message_in_a_forced_recovery(fleet)
+    if replicas > 1:
+        for node in others:
+            node.start()
+        one.at_rest(3)
+    consume_all_but_one(one, small)
+
+
+@pytest.mark.slow
+def test_an_entry_that_a_forced_recovery_has_lost_is_not_awaited_from_a_learner(fleet):
+    one, others, small = lose_a_message_in_a_forced_recovery(fleet)
+    catching_up.publish(one.ready(), "backlog", "quorum", 30, catching_up.MIB)
+    catching_up.declare(one, "busy", "stream", 1)
+    one.ctl("set_catch_up_rate", "1MiB")  # it applies only while a client is active
+    with catching_up.Writer(one, "busy", "stream", rate=300, window_s=1, expects_faults=True):
+        for node in others:
+            node.start()
+        wait_until(lambda: len(catching_up.groups(one)[1]["members"]) > 1, what="a learner")
+        consume_all_but_one(one, small)
+    assert "no other replica has provided a copy" not in one.log()
 
 
 @pytest.mark.slow
 def test_a_message_that_a_forced_recovery_has_lost_is_reported_for_a_minute(fleet):
-    node = lose_a_message_in_a_forced_recovery(fleet)
+    node, _, small = lose_a_message_in_a_forced_recovery(fleet)
+    consume_all_but_one(node, small)
     with following(Management(node.port + HTTP_OFFSET), "messages_damaged", "'small'") as found:
         assert found.action.startswith("After a forced recovery this is expected")
 
