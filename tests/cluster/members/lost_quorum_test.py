@@ -47,7 +47,8 @@ def test_a_deleted_user_stays_deleted_after_a_restart_without_a_quorum(fleet):
     wait_until(lambda: api.ask("GET", "warren/ready").status == 503, what="the lease to expire")
     node.kill().starts_and_says("have no majority")
     assert api.ask("GET", "whoami").status == 200
-    assert former.ask("GET", "whoami").status == 401
+    assert former.ask("GET", "whoami").status == 503  # a starting node may lack some users
+    node.says("no user 'former'")
 
 
 def test_a_change_that_is_refused_without_a_quorum_never_takes_effect(fleet):
