@@ -79,6 +79,7 @@ class BufferedStream {
     return stream_.unread_bytes().value_or(0) + stream_.unacknowledged_bytes().value_or(0);
   }
   bool peer_has_closed() { return stream_.peer_has_closed(); }
+  Milliseconds request_age() { return stream_.request_age(); }
   void reset_on_close() { stream_.reset_on_close(); }
   void shutdown_send();
   void close();

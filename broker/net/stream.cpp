@@ -128,6 +128,17 @@ bool Stream::peer_has_closed() {
   return is_open() && ::poll(&request, 1, 0) > 0;
 }
 
+// A peer that has given up may have sent more before it closed. The request then counts from the
+// last data that it was sent, or else from the start of the connection.
+Milliseconds Stream::request_age() {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::getsockopt(transport_.socket().native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
+    return Milliseconds(0);
+  return Milliseconds(
+      std::max(info.tcpi_last_data_recv, peer_has_closed() ? info.tcpi_last_data_sent : 0));
+}
+
 std::optional<std::size_t> Stream::unread_bytes() {
   return kernel_queue_bytes(transport_.socket(), FIONREAD);
 }

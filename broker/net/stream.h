@@ -12,6 +12,7 @@
 #include <span>
 #include <utility>
 
+#include "broker/base/clock.h"
 #include "broker/net/connection_info.h"
 #include "broker/tls/handshake.h"
 #include "broker/tls/transport.h"
@@ -69,6 +70,9 @@ class Stream {
 
   // Whether the peer has closed its side, even if unread bytes precede the end of the stream.
   bool peer_has_closed();
+  // How long ago the peer's first request reached the kernel. An estimate, which is 0 without TCP.
+  // REQUIRES: the request is read, but not answered.
+  Milliseconds request_age();
   // Bytes that are queued below this class. They include any overhead of the transport, so they are
   // only good for detecting progress. Empty if the system does not report them.
   std::optional<std::size_t> unread_bytes();

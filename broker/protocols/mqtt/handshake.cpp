@@ -24,8 +24,6 @@ constexpr std::size_t longest_client_id = 1024;
 // A connection keeps the properties of its CONNECT for as long as it lasts.
 constexpr std::size_t listed_property_bytes = 4096;
 constexpr Milliseconds lease_retry_delay{250};
-// A client may give up on a CONNECT after this long, and a node that is cut off does not see that.
-constexpr Milliseconds client_patience{5'000};
 
 metrics::Protocol metrics_protocol(Version version) {
   if (version == Version::v5) return metrics::Protocol::mqtt50;
@@ -61,6 +59,8 @@ Decoded<void> Handshake::on_connect(const Packet& packet, const net::ConnectionS
   if (!credentials) return std::unexpected(credentials.error());
 
   pending_ = std::make_unique<Pending>();
+  const Milliseconds age = stream_.request_age();  // before the clock, in case the process stalls
+  pending_->session.arrived_at = context_.client.context().reactor().now() - age;
   negotiate(*connect);
   if (connect->will)
     if (auto kept = keep_will(*connect->will); !kept) return kept;
@@ -171,11 +171,6 @@ void Handshake::authorize_will() {
     will_permission_ = std::make_unique<WillPermission>(context_, pending_->will_routing_key);
     will_permission_->add_owner(pending_->session.will);
   }
-  // The time of the login does not count, or a slow back end would refuse every clean start.
-  runtime::Scheduler& reactor = context_.client.context().reactor();
-  pending_->session.may_have_left = [this, &reactor, began = reactor.now()] {
-    return reactor.now() - began > client_patience || stream_.peer_has_closed();
-  };
   read_session();
 }
 

@@ -13,7 +13,7 @@ from warren_cluster import freeze
 PERSISTENT = {"clean": False, "session_expiry": 60}
 LEASE_SECONDS = 2.5
 UNSPECIFIED_ERROR, SERVER_UNAVAILABLE = 0x80, 0x88
-CLIENT_PATIENCE_SECONDS = 5
+PATIENCE_SECONDS = 1  # of a client that waits for CONNACK
 
 
 @contextlib.contextmanager
@@ -82,20 +82,38 @@ def assert_the_session_is_kept(peer, name):
     assert device.receive().payload == b"kept"
 
 
-@pytest.mark.parametrize("options", [{"session_expiry": 60}, {"clean": False}])
-def test_an_abandoned_connect_does_not_end_a_later_session(cluster, peer, name, options):
+@pytest.mark.parametrize(("options", "says_so"), [({"session_expiry": 60}, False),
+                                                  ({"clean": False}, True)])
+def test_an_abandoned_connect_does_not_end_a_later_session(cluster, peer, name, options, says_so):
     with frozen_node_3(cluster):
         abandoned = peer(node=3, raw=True)
         abandoned.send(abandoned.connect_packet(name, **options))
-        abandoned.socket.shutdown(socket.SHUT_WR)
+        time.sleep(PATIENCE_SECONDS)
         leave_a_session_with_a_message(peer, name)
-    abandoned.wait_closed()
+        peer(name, 2, **PERSISTENT).disconnect()
+        if says_so:
+            abandoned.send(packet(DISCONNECT))
+            abandoned.socket.shutdown(socket.SHUT_WR)
+    assert abandoned.expect(CONNACK).reason == SERVER_UNAVAILABLE
     assert_the_session_is_kept(peer, name)
 
 
+def assert_a_clean_start(client):
+    connack = client.expect(CONNACK)
+    assert (connack.reason, connack.session_present) == (0, False), connack
+
+
+def test_a_delayed_connect_ends_an_earlier_session(cluster, peer, name):
+    leave_a_session_with_a_message(peer, name)
+    with frozen_node_3(cluster):
+        delayed = peer(node=3, raw=True)
+        delayed.send(delayed.connect_packet(name, session_expiry=60))
+        time.sleep(PATIENCE_SECONDS)
+    assert_a_clean_start(delayed)
+
+
 @pytest.mark.slow
-def test_a_clean_start_that_has_waited_for_a_quorum_is_refused(cluster, peer, name):
-    """Its node cannot know whether the client has given up, and has made that session."""
+def test_a_clean_start_may_wait_for_a_quorum(cluster, peer, name):
     leave_a_session_with_a_message(peer, name)
     delayed = peer(node=3, raw=True)
     with contextlib.ExitStack() as stack:
@@ -103,10 +121,21 @@ def test_a_clean_start_that_has_waited_for_a_quorum_is_refused(cluster, peer, na
             freeze(node["pid"])
             stack.callback(os.kill, node["pid"], signal.SIGCONT)
         delayed.send(delayed.connect_packet(name))
-        time.sleep(CLIENT_PATIENCE_SECONDS + 2)
-    assert delayed.expect(CONNACK).reason == SERVER_UNAVAILABLE
+        time.sleep(2 * LEASE_SECONDS)
+    assert_a_clean_start(delayed)
     cluster.wait_for_leaders(2)
-    assert_the_session_is_kept(peer, name)
+
+
+def test_a_clean_start_need_not_wait_for_its_connack(peer, name):
+    reader = peer()
+    reader.subscribe(name)
+    for payload in (b"first", b"second"):
+        device = peer(node=3, raw=True)
+        device.send(device.connect_packet(name, session_expiry=60)
+                    + device.publish_packet(name, payload) + packet(DISCONNECT))
+        device.socket.shutdown(socket.SHUT_WR)
+        assert_a_clean_start(device)
+        assert reader.receive().payload == payload
 
 
 def test_many_clients_leave_a_frozen_node_together(cluster, peer, name):

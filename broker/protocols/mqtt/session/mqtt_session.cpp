@@ -51,7 +51,7 @@ void MqttSession::open(Open request) {
           reserved_.edit()[reservation.packet_id] = {reservation, true};
         sink_.on_session_opened(opened->is_present);
       });
-  opener_->start(std::move(connect), std::move(request.exchange), std::move(request.may_have_left));
+  opener_->start(std::move(connect), std::move(request.exchange), request.arrived_at);
 }
 
 void MqttSession::close(Close how, std::function<void()> done) {

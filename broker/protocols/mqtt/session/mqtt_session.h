@@ -60,8 +60,8 @@ class MqttSession final : private service::GroupSink, private Qos2Queue::Owner {
     std::string will;  // from encode_will(), or empty
     std::uint32_t will_delay_s = 0;
     std::string exchange{};  // of its subscriptions
-    // Is asked before a persistent session is ended, and refuses that if it returns true. Optional.
-    std::function<bool()> may_have_left{};
+    // When the CONNECT reached this node. It does not end the session of a later connection.
+    std::optional<BootTime> arrived_at{};
   };
   struct Close {
     bool drops_will = false;

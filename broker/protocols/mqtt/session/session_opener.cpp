@@ -9,6 +9,7 @@
 #include "broker/protocols/mqtt/state/fence_payloads.h"
 #include "broker/protocols/mqtt/state/inventory_payloads.h"
 #include "broker/protocols/mqtt/state/packet_id_query.h"
+#include "broker/protocols/mqtt/state/session_queries.h"
 
 namespace warren::mqtt {
 
@@ -17,6 +18,8 @@ namespace {
 // Long enough for an election and the recovery of the previous connection's last transaction.
 constexpr Milliseconds session_open_timeout{15'000};
 constexpr Milliseconds longest_open_retry{250};
+// Covers the errors of the kernel's age of a CONNECT, and of the group's time after a failover.
+constexpr Milliseconds connect_age_margin{250};
 
 Error error_of_open(queue::Outcome outcome) {
   if (outcome.code != queue::OutcomeCode::rejected)
@@ -38,12 +41,12 @@ SessionOpener::SessionOpener(const MqttPorts& ports, RecordCommands& commands,
       retry_(ports.reactor) {}
 
 void SessionOpener::start(MqttOperation connect, std::string exchange,
-                          std::function<bool()> may_have_left) {
+                          std::optional<BootTime> arrived_at) {
   deadline_.start(session_open_timeout,
                   [this] { finish(fail(ReplyCode::internal_error, timeout_reason())); });
   connect_ = std::move(connect);
   exchange_ = std::move(exchange);
-  may_have_left_ = std::move(may_have_left);
+  arrived_at_ = arrived_at;
   if (ports_.groups.writable(record_.group)) return send_connect();
   ports_.groups.when_writable(record_.group, guard_.guard([this] { send_connect(); }));
 }
@@ -70,19 +73,37 @@ void SessionOpener::send_connect() {
       guard_.guard([this](queue::Outcome outcome) { on_guarded_connect(outcome); }));
 }
 
-// If the client still waits, it cannot have made the session that the group reports. The repeated
-// connect ends only that one, however late it is applied.
 void SessionOpener::on_guarded_connect(queue::Outcome outcome) {
   if (outcome.code != queue::OutcomeCode::in_use) {
     connect_ = {};
     return on_status(outcome);
   }
-  if (may_have_left_ && may_have_left_())
-    return finish(fail(ReplyCode::internal_error,
-                       "the existing MQTT session is kept, because the client may have made it "
-                       "while this CONNECT was delayed: connect again"));
-  connect_.epoch = MqttEpoch(outcome.value);
-  send_connect();
+  end_unless_later(MqttEpoch(outcome.value));
+}
+
+// The repeated connect ends only that session, however late it is applied. The delay is measured
+// before the query, so a slow answer cannot make an older session look like a later one.
+void SessionOpener::end_unless_later(MqttEpoch existing) {
+  const auto end = [this, existing] {
+    connect_.epoch = existing;
+    send_connect();
+  };
+  const BootTime delay = arrived_at_ ? ports_.reactor.now() - *arrived_at_ : BootTime(0);
+  if (delay <= connect_age_margin) return end();
+  const queue_group::PartQuery query{
+      mqtt_part_id,
+      mqtt_recent_use_query(record_.key, existing,
+                            std::chrono::floor<Milliseconds>(delay - connect_age_margin))};
+  ports_.groups.ask(
+      record_.group, query, guard_.guard([this, end](const Result<std::optional<Bytes>>& answer) {
+        const auto is_later =
+            answer && *answer ? decode_mqtt_recent_use((*answer)->view()) : std::nullopt;
+        if (!is_later) return retry_.start(longest_open_retry, [this] { send_connect(); });
+        if (!*is_later) return end();
+        finish(fail(ReplyCode::internal_error,
+                    "this CONNECT was delayed, and would end the MQTT session of a later "
+                    "connection with the same client id: connect again"));
+      }));
 }
 
 void SessionOpener::send(const MqttOperation& operation) {

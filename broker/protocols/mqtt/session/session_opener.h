@@ -4,7 +4,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,11 +28,12 @@ class SessionOpener {
                 Done<Opened> done);
 
   // See MqttSession::Open.
-  void start(MqttOperation connect, std::string exchange, std::function<bool()> may_have_left);
+  void start(MqttOperation connect, std::string exchange, std::optional<BootTime> arrived_at);
 
  private:
   void send_connect();
   void on_guarded_connect(queue::Outcome outcome);
+  void end_unless_later(MqttEpoch existing);
   void send(const MqttOperation& operation);
   void on_status(queue::Outcome outcome);
   void advance();
@@ -50,7 +50,7 @@ class SessionOpener {
   Done<Opened> done_;
   MqttOperation connect_;  // until it is sent for the last time
   std::string exchange_;
-  std::function<bool()> may_have_left_;
+  std::optional<BootTime> arrived_at_;
   MqttStatus status_;
   std::optional<std::uint64_t> recorded_checksum_;  // of the inventory, until that is checked
   bool had_record_ = false, has_lost_parts_ = false, are_replaced_fenced_ = false;

@@ -23,6 +23,7 @@ enum class MqttPayload : std::uint8_t {
   // session_queries.h
   list_sessions = 32,
   describe_session = 33,
+  recent_use = 34,  // feature level 6
 };
 
 inline ByteWriter begin_mqtt_payload(MqttPayload kind) {

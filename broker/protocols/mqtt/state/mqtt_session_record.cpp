@@ -108,6 +108,7 @@ void MqttSessionRecord::connect(SessionId sender, const MqttOperation& operation
   }
   erase_and_shrink(wills, [now](const Will& will) { return will.due > now; });
   epoch = next;
+  connected_at = now;
   owner = std::make_unique<MqttOwner>(MqttOwner{sender, operation.owner_key});
   expiry_s = operation.expiry_s.value_or(0);
   expires = not_due;

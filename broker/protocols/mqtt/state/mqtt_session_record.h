@@ -43,6 +43,8 @@ struct MqttSessionRecord {
   Lazy<MqttInventory> inventory;
   // Its transactions across groups; some may be finished.
   Lazy<std::vector<queue::TransactionId>> decisions;
+  // Of `epoch`. Snapshots lack it, so no command may depend on it.
+  Stamp connected_at;
 
   bool has_ended(Stamp now) const { return expires <= now; }
   bool must_discard(Stamp now) const { return has_old_queues || has_ended(now); }

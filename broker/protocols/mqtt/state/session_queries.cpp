@@ -76,6 +76,21 @@ Bytes describe_session(const MqttSessionRecord& record, QueryTime time) {
   return Bytes(out.take());
 }
 
+std::optional<Bytes> answer_recent_use(const MqttSessionTable& table, ByteReader& in, Stamp now) {
+  MqttSessionKey key;
+  if (!decode_mqtt_key(in, key)) return std::nullopt;
+  const MqttEpoch epoch(in.varint());
+  const std::uint64_t period_ms = in.varint();
+  if (!in.ok() || !in.at_end()) return std::nullopt;
+  const MqttSessionRecord* record = table.find(key);
+  if (record == nullptr || record->epoch != epoch) return Bytes();
+  const bool is_recent = now.value - std::min(now, record->connected_at).value < period_ms;
+  ByteWriter out;
+  out.boolean(is_recent &&
+              (*record->inventory != MqttInventory() || *record->packet_ids != MqttPacketIds()));
+  return Bytes(out.take());
+}
+
 }  // namespace
 
 bool client_id_contains(std::string_view client_id, std::string_view text) {
@@ -120,10 +135,26 @@ std::optional<MqttSessionDetails> decode_mqtt_session_details(std::string_view a
   return details;
 }
 
+Bytes mqtt_recent_use_query(const MqttSessionKey& key, MqttEpoch epoch, Milliseconds period) {
+  ByteWriter out = begin_mqtt_payload(MqttPayload::recent_use);
+  encode_mqtt_key(out, key);
+  out.varint(epoch.value);
+  out.varint(static_cast<std::uint64_t>(period.count()));
+  return Bytes(out.take());
+}
+
+std::optional<bool> decode_mqtt_recent_use(std::string_view answer) {
+  ByteReader in(answer);
+  const bool is_used = in.boolean();
+  if (!in.ok() || !in.at_end()) return std::nullopt;
+  return is_used;
+}
+
 std::optional<Bytes> answer_session_query(const MqttSessionTable& table, std::string_view payload,
                                           Stamp now, std::uint64_t wall_now) {
   ByteReader in(payload);
   const auto kind = static_cast<MqttPayload>(in.u8());
+  if (kind == MqttPayload::recent_use) return answer_recent_use(table, in, now);
   if (kind != MqttPayload::list_sessions && kind != MqttPayload::describe_session)
     return std::nullopt;
   MqttSessionSearch search;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/base/bytes.h"
+#include "broker/base/clock.h"
 #include "broker/protocols/mqtt/state/mqtt_command.h"
 
 namespace warren::mqtt {
@@ -59,6 +60,11 @@ std::optional<MqttSessionPage> decode_mqtt_session_page(std::string_view answer)
 // The answer is empty if the session has no record.
 Bytes mqtt_details_query(const MqttSessionKey& key);
 std::optional<MqttSessionDetails> decode_mqtt_session_details(std::string_view answer);
+// From feature level 6. Asks whether the connection of `epoch` was made within the last `period`,
+// and the session has subscriptions or packet ids. The answer is empty unless that epoch is the
+// session's latest.
+Bytes mqtt_recent_use_query(const MqttSessionKey& key, MqttEpoch epoch, Milliseconds period);
+std::optional<bool> decode_mqtt_recent_use(std::string_view answer);
 
 // Returns nothing for any other payload. `now` is the group's time, and `wall_now` the same moment
 // on the wall clock.

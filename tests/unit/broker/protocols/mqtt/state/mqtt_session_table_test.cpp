@@ -1,6 +1,7 @@
 #include "broker/protocols/mqtt/state/mqtt_session_table.h"
 
 #include "broker/protocols/mqtt/state/fence_payloads.h"
+#include "broker/protocols/mqtt/state/session_queries.h"
 #include "tests/unit/broker/queue/fixture.h"
 
 namespace warren::mqtt {
@@ -85,6 +86,25 @@ TEST_F(MqttSessions, AGuardedConnectEndsOnlyThePersistentSessionThatItNames) {
   EXPECT_EQ(clean_start().code, OutcomeCode::in_use);
   now = now.next(60'000);
   EXPECT_EQ(clean_start().code, OutcomeCode::ok);
+}
+
+TEST_F(MqttSessions, ARecentUseNeedsARecentConnectAndSomethingToLose) {
+  const MqttEpoch first = connect().epoch;
+  const auto was_used = [this](MqttEpoch epoch, int period_ms) {
+    const Bytes query = mqtt_recent_use_query(key, epoch, Milliseconds(period_ms));
+    return decode_mqtt_recent_use(answer_session_query(table, query.view(), now, 0)->view());
+  };
+  now = now.next(500);
+  EXPECT_EQ(was_used(first, 501), false);
+  table.edit_connected(key, first)->inventory.edit().add("queue", "key");
+  EXPECT_EQ(was_used(first, 501), true);
+  EXPECT_EQ(was_used(first, 500), false);
+
+  const MqttEpoch clean = connect({.expiry_s = 60, .clean_start = true}).epoch;
+  EXPECT_EQ(was_used(first, 1), std::nullopt);
+  EXPECT_EQ(was_used(clean, 1), false);
+  run(MqttAction::receive, clean, {7});
+  EXPECT_EQ(was_used(clean, 1), true);
 }
 
 TEST_F(MqttSessions, ATakeoverKeepsThePacketIdsAndFencesTheOldEpoch) {
