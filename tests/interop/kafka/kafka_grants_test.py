@@ -147,6 +147,16 @@ def test_revoking_the_last_grant_ends_the_access_to_the_vhost(cluster, api, user
     assert monitor.items() <= api.get(path).items()
 
 
+def test_revoking_the_last_grant_warns_if_the_user_has_tags(api, user):
+    grants = f"warren/kafka/grants/%2F/{user}"
+    api.do("PUT", f"users/{user}", {"password": "secret", "tags": "monitoring"})
+    api.do("PUT", f"permissions/%2F/{user}", dict.fromkeys(("configure", "write", "read"), ""))
+    api.do("POST", grants, {"group": "a, b"})
+    assert api.ask("POST", f"{grants}/revoke", {"group": "a"}).warnings == []
+    (warning,) = api.ask("POST", f"{grants}/revoke", {"group": "b"}).warnings
+    assert "set_permissions" in warning
+
+
 def test_concurrent_grants_keep_each_other_and_the_patterns(cluster, api, user):
     path, grants = f"permissions/%2F/{user}", f"warren/kafka/grants/%2F/{user}"
     patterns = {"configure": "^c", "write": "(?i)^W", "read": ""}

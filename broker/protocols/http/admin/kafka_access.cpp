@@ -138,9 +138,16 @@ boost::asio::awaitable<Response> edit_kafka_access(Context& context, Request req
     catalog::PutPermission put{vhost, user, present.configure, access->write_pattern(),
                                access->read_pattern()};
     put.expected = {present.configure, present.write, present.read};
+    // The user may have had three empty patterns for its tags, before the first grant.
+    const bool ends_tags = put.deletes() && stored != nullptr && !account->tags.empty();
     Response response = co_await answer_change(context, request, std::move(put));
     if (response.status == 400) continue;  // the patterns are valid, so another change came first
     if (response.status >= 300) co_return response;
+    if (ends_tags)
+      co_return with_warning(std::move(response),
+                             "the user has no grant or pattern left, so it has lost its access to "
+                             "this virtual host, where its tags applied. To restore that, run "
+                             "'warrenctl set_permissions' with the patterns '^$'");
     if (edit == GrantEdit::remove)
       co_return with_remaining_access(std::move(response), *access, *grants);
     if (response.status == 201 && !account->tags.empty())
