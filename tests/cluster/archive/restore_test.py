@@ -1,9 +1,9 @@
 """What a restored copy has, what it may not do, and how it undoes a mistake in production."""
 
 import contextlib
+import datetime
 import functools
 import operator
-import datetime
 import pathlib
 import signal
 import time
