@@ -12,7 +12,11 @@ void KeptLog::restart(raft::Index snapshot, std::uint64_t log_bytes) {
   dropped_ = unheard_ = snapshot;
 }
 
+// This interval may be longer than the one in an allowance, which is 0 after a restart.
 void KeptLog::on_snapshot(raft::Index snapshot, std::uint64_t log_bytes) {
+  const std::uint64_t interval = log_bytes - checkpoints_.back().log_bytes;
+  for (auto& [member, transfer] : transfers_)
+    transfer.allowance = std::max(transfer.allowance, 2 * interval);
   checkpoints_.push_back({snapshot, log_bytes});
 }
 

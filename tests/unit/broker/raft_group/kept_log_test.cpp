@@ -119,6 +119,17 @@ TEST_F(KeptLogTest, OneSnapshotIsEnoughHoweverLongItsStateTakes) {
   EXPECT_EQ(grow_to(13000), 12800u) << "the member does not gain";
 }
 
+TEST_F(KeptLogTest, OneSnapshotIsEnoughFromALeaderThatHasJustRestarted) {
+  limits = {.short_log = 50, .long_log = 50};
+  snapshot = 2000;
+  kept.restart(Index(snapshot), snapshot);
+  follower.recently_active = true;
+  kept.begin_transfer(follower.member, true);
+  kept.end_transfer(follower.member, Index(2000));
+  EXPECT_EQ(grow_to(2200), 2000u);
+  EXPECT_EQ(grow_to(2300), 2300u) << "the member does not gain";
+}
+
 TEST_F(KeptLogTest, IsReleasedAfterAFailedTransfer) {
   follower.recently_active = follower.in_snapshot = true;
   grow_to(2000);
