@@ -11,6 +11,11 @@
 
 namespace warren::catalog {
 
+// Says that the restore gives permits, which a warrenctl or a node of release 0.5 does not.
+inline RestoreLock permit_promise(const std::string& journal) {
+  return {"", journal, journal};
+}
+
 // Lets a stream take new messages although its name is locked.
 inline RestoreLock write_permit(QueueId stream, const std::string& journal) {
   return {"", "+" + std::to_string(stream.value), journal};
@@ -18,10 +23,12 @@ inline RestoreLock write_permit(QueueId stream, const std::string& journal) {
 
 // True while a new message would take the offset of one that is still to be restored.
 inline bool awaits_restored_rows(const Snapshot& catalog, QueueId stream) {
-  if (catalog.topics().epochs.locks.empty()) return false;
+  const auto& locks = catalog.topics().epochs.locks;
+  if (locks.empty()) return false;
   const QueueInfo* info = catalog.queue(stream);
-  return info != nullptr && is_being_restored(catalog, info->vhost, info->name) &&
-         is_stream(info->arguments) &&
+  const RestoreLock* lock = info != nullptr ? locks.find({info->vhost, info->name}) : nullptr;
+  return lock != nullptr && is_stream(info->arguments) &&
+         is_being_restored(catalog, "", lock->journal) &&
          !is_being_restored(catalog, "", write_permit(stream, "").name);
 }
 

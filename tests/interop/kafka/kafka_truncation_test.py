@@ -176,6 +176,7 @@ def test_an_unfinished_restore_keeps_clients_away(cluster, client, name, tmp_pat
 
 
 def test_messages_that_arrive_during_a_restore_belong_to_the_new_epoch(cluster, client, name):
+    """These are the requests of release 0.5, which gives no permits."""
     client.create_topic(name)
     first = epoch_end(client, name).epoch
     for _ in range(5):
@@ -183,7 +184,7 @@ def test_messages_that_arrive_during_a_restore_belong_to_the_new_epoch(cluster, 
     api, journal = Management(cluster.port(1) + HTTP_OFFSET), "warren/backup/restore/journals/test"
     names = [{"vhost": "/", "name": f"{name}-0"}]
     api.do("PUT", journal, {})
-    api.do("POST", f"{journal}/locks", {"names": names, "writable": names, "saved_epoch": 0})
+    api.do("POST", f"{journal}/locks", {"names": names, "saved_epoch": 0})
     with cluster.connect(1) as connection:
         channel = connection.channel()
         channel.confirm_delivery()

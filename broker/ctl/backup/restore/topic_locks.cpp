@@ -57,7 +57,8 @@ Checked<> lock_topics(const Options& options, const RestoreJournal& journal,
   for (const json::value& topic : items_at(plan.definitions, "warren_topics"))
     if (!at(topic, "id").is_null())
       names.emplace_back(json::object{{"vhost", at(topic, "vhost")}, {"name", at(topic, "name")}});
-  return post_names(options, journal.path() + "/locks", {{"saved_epoch", highest}}, names);
+  return post_names(options, journal.path() + "/locks",
+                    {{"saved_epoch", highest}, {"writable", json::array()}}, names);
 }
 
 Checked<> start_epochs(const Options& options, const RestorePlan& plan, std::uint64_t started_ms) {

@@ -59,7 +59,7 @@ std::uint32_t epoch_number_at(json_util::ObjectView row, const char* member) {
 }
 
 // The body has "names", each with a vhost and a name. "saved_epoch" begins a new epoch. "writable"
-// has the names of streams that may take new messages.
+// has the streams that may take new messages. All of them may until a request has that member.
 awaitable<Response> lock_for_restore(Context& context, Request request) {
   const auto body = epoch_request_of(context, request);
   if (!body) co_return body.error();
@@ -69,6 +69,7 @@ awaitable<Response> lock_for_restore(Context& context, Request request) {
   for (const json::value& row : json_util::items_at(*body, "names"))
     command.locks.push_back(
         {json_util::text_at(row, "vhost"), json_util::text_at(row, "name"), journal});
+  if (body->contains("writable")) command.locks.push_back(catalog::permit_promise(journal));
   const auto now = context.catalog();
   for (const json::value& row : json_util::items_at(*body, "writable"))
     if (const catalog::QueueInfo* stream =
