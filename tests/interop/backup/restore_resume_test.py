@@ -289,6 +289,54 @@ def test_no_new_message_takes_the_offset_of_a_restored_one(source: Node, folder:
     assert sorted(bodies[5:]) == [b"dead", *confirmed]
 
 
+@pytest.mark.parametrize("when", ["before-lock", "after-records"])
+def test_only_a_message_that_shifts_the_offsets_fails_the_restore(source: Node, folder: Path,
+                                                                  when: str) -> None:
+    """The run that reports it is a resumed one, which finds 6 messages in both cases."""
+    api, restore = Management(source.port + 1), ["--queue=super-0", f"--to-queue={when}", folder]
+    has_records = False
+
+    def is_fatal(method: str, path: str) -> bool:
+        nonlocal has_records
+        has_records |= path.startswith(RECORDS)
+        if (when, method) == ("before-lock", "PUT") and "/journals/" in path:
+            channel.basic_publish("", when, b"new")
+        return has_records and path.endswith("/locks")
+
+    with channel_at(source.port) as channel:
+        channel.queue_declare(when, durable=True, arguments={"x-queue-type": "stream"})
+        assert restore_through_proxy(api.port, restore, is_fatal)[0] < 0
+        if when == "after-records":
+            channel.basic_publish("", when, b"new")
+    output = ctl(api.port, "restore", *restore, code=65 if when == "before-lock" else 0)
+    assert ("differs from the backup at offset 0" in output) == (when == "before-lock"), output
+    assert api.get(f"warren/backup/streams/%2F/{when}/bounds")["end"] == 6
+
+
+def test_a_message_between_the_restored_ones_fails_the_restore(source: Node,
+                                                               tmp_path: Path) -> None:
+    """With its permit, the stream accepts messages as under a leader of release 0.5."""
+    api, paths = Management(source.port + 1), []
+
+    def publish() -> None:
+        locks = next(path for path in paths if path.endswith("/locks"))
+        api.do("POST", locks.removeprefix("/api/"), {"writable": [{"vhost": "/", "name": "torn"}]})
+        channel.basic_publish("", "torn", b"new")
+
+    with channel_at(source.port) as channel:
+        channel.queue_declare("long", durable=True, arguments={"x-queue-type": "stream"})
+        for body in BULK:
+            channel.basic_publish("", "long", body)
+        ctl(api.port, "backup", "--share=100", tmp_path)
+        after_first = at_records(1, publish)
+        code, output = restore_through_proxy(
+            api.port, ["--queue=long", "--to-queue=torn", tmp_path],
+            lambda method, path: (paths.append(path), after_first(method, path))[1])
+    for stream in ("long", "torn"):
+        api.do("DELETE", f"queues/%2F/{stream}")
+    assert code == 65 and "stream 'torn' in virtual host '/' differs from" in output, output
+
+
 def test_a_restore_is_not_resumed_after_another_one(source: Node, folder: Path) -> None:
     api = Management(source.port + 1)
     whole = ["--vhost=/", "--to-vhost=twice", folder]

@@ -84,5 +84,7 @@ def test_deleted_records_stay_deleted_at_any_offsets(node: KafkaCluster, backup:
         restore("--append")
         assert records_from(client, topic, 5) == list(enumerate(kept, 5))
         delete_below(client, topic, -1)
-        restore()
+        with pytest.raises(AssertionError, match="is empty, but has used offsets"):
+            restore()
+        restore("--append")
         assert records_from(client, topic, 8) == list(enumerate(kept, 8))

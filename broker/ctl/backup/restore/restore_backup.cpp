@@ -15,6 +15,7 @@
 #include "broker/ctl/backup/restore/definition_writer.h"
 #include "broker/ctl/backup/restore/limit_suspension.h"
 #include "broker/ctl/backup/restore/message_writer.h"
+#include "broker/ctl/backup/restore/offset_check.h"
 #include "broker/ctl/backup/restore/restore_journal.h"
 #include "broker/ctl/backup/restore/saved_settings.h"
 #include "broker/ctl/backup/restore/saved_state.h"
@@ -50,6 +51,7 @@ class RestoreRun {
     Checked<> done = make_plan();
     if (done) say(options_, "Checking the files");
     if (done) done = records_->verify();
+    if (done) done = read_spans();
     if (done && !is_resumed_) done = is_partial() ? check_destinations() : check_cluster_is_new();
     if (done && !is_resumed_) done = check_batches(*records_, without_batches_);
     if (done) done = warn_of_sessions();
@@ -168,6 +170,13 @@ class RestoreRun {
     return {};
   }
 
+  Checked<> read_spans() {
+    auto spans = read_saved_spans(plan_, *records_);
+    if (!spans) return std::unexpected(spans.error());
+    spans_ = *std::move(spans);
+    return {};
+  }
+
   Checked<> warn_of_sessions() {
     const auto count = count_lost_sessions(options_, folder_, name_, plan_, selection_);
     if (!count) return std::unexpected(count.error());
@@ -262,7 +271,24 @@ class RestoreRun {
                         selection_.topic ? "restore only a missing partition with --queue. To go "
                                            "back to the backup, delete the topic first"
                                          : "restore under another name"));
+      if (auto done = to.has_messages ? Checked<>() : check_empty_stream(id, to); !done)
+        return done;
     }
+    return {};
+  }
+
+  Checked<> check_empty_stream(std::uint64_t id, Destination& to) {
+    const Checked<bool> is_used = has_used_offsets(options_, to, spans_);
+    if (!is_used) return std::unexpected(is_used.error());
+    if (!*is_used) return {};
+    if (!options_.has("--append"))
+      return failure(fmt::format(
+          "stream '{}' in virtual host '{}' is empty, but has used offsets of the backup's "
+          "messages. Delete the stream or its topic first, or use --append to give them new "
+          "offsets",
+          to.name, to.vhost));
+    to.has_messages = true;
+    entry_.appended.insert(id);
     return {};
   }
 
@@ -331,6 +357,7 @@ class RestoreRun {
     if (done) done = definitions_.write_queues();
     if (done && is_first) say(options_, "Restoring the messages");
     if (done) done = messages.write(Stage::streams);
+    if (done) done = find_shifted_streams();
     if (done) done = permit_writes(options_, journal_, truncated_streams(plan_));
     if (done) done = definitions_.write_bindings();
     for (const Stage stage : {Stage::histories, Stage::queues, Stage::delayed, Stage::secondaries})
@@ -342,11 +369,20 @@ class RestoreRun {
     return done ? messages.check_positions() : done;
   }
 
+  // Once a stream has new messages, it must be read for this, so it precedes the permits.
+  Checked<> find_shifted_streams() {
+    auto texts = compare_offsets(options_, plan_, *records_, spans_);
+    if (!texts) return std::unexpected(texts.error());
+    shifts_ = *std::move(texts);
+    return {};
+  }
+
   Checked<> count_messages() {
     auto arrivals =
         count_arrivals(options_, plan_, *records_, {entry_.started_ms, journal_.node_time_ms()});
     if (!arrivals) return std::unexpected(arrivals.error());
     arrivals_ = *std::move(arrivals);
+    arrivals_.losses.insert(arrivals_.losses.end(), shifts_.begin(), shifts_.end());
     return {};
   }
 
@@ -387,6 +423,8 @@ class RestoreRun {
   RestorePlan plan_;
   TopicLimits present_limits_;  // of the target, before the restore
   std::optional<SavedRecords> records_;
+  SavedSpans spans_;
+  std::vector<std::string> shifts_;        // see compare_offsets()
   std::set<std::size_t> without_batches_;  // existing targets that cannot store them
   DefinitionWriter definitions_{options_, plan_, selection_};
   RestoreProgress progress_;
