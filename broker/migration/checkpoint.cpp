@@ -61,8 +61,16 @@ Outcome<> Checkpoint::set_forwarding(const std::string& vhost, bool is_forwardin
   return put(name, value);
 }
 
-Outcome<> Checkpoint::set_left_early(const std::string& vhost, const json::object& drops) {
+Outcome<> Checkpoint::set_left_early(const std::string& vhost, const Ledger& ledger) {
   if (!is_cut_over(vhost)) return {};
+  json::object drops;
+  for (auto at = ledger.lower_bound({vhost, ""}); at != ledger.end() && at->first.first == vhost;
+       ++at)
+    if (const DropBaseline& one = at->second.drops.latest;
+        at->second.drops.is_possible && one != DropBaseline())
+      drops[at->first.second] = json::object{{"unexplained", one.unexplained},
+                                             {"taken", one.taken},
+                                             {"uncounted", one.may_get_uncounted}};
   const auto now_s = static_cast<std::uint64_t>(std::time(nullptr));
   return put(source_ + escaped(vhost),
              json::object{{"turned", vhost}, {"forwarded_at", now_s}, {"drops", drops}});
@@ -76,10 +84,12 @@ std::optional<std::chrono::seconds> Checkpoint::time_since_interruption(
   return std::chrono::seconds(std::time(nullptr) - at_s);
 }
 
-std::uint64_t Checkpoint::earlier_drops(const Queue& queue) const {
+DropBaseline Checkpoint::earlier_drops(const Queue& queue) const {
   const auto found = earlier_runs_.find(queue.vhost);
-  if (found == earlier_runs_.end()) return 0;
-  return count_at(member(found->second, "drops"), queue.name).value_or(0);
+  if (found == earlier_runs_.end()) return {};
+  const json::value& one = member(member(found->second, "drops"), queue.name);
+  return {count_at(one, "unexplained").value_or(0), count_at(one, "taken").value_or(0),
+          flag_at(one, "uncounted")};
 }
 
 std::optional<StreamPosition> Checkpoint::stream_position(const Queue& stream) const {

@@ -12,6 +12,7 @@
 
 #include "broker/migration/addressing.h"
 #include "broker/migration/api.h"
+#include "broker/migration/ledger.h"
 #include "broker/migration/streams/copy_state.h"
 
 namespace warren::migration {
@@ -45,11 +46,11 @@ class Checkpoint {
 
   // Records every few seconds that a vhost is forwarded, or that the run has ended properly.
   Outcome<> set_forwarding(const std::string& vhost, bool is_forwarding);
-  // Records that a run ends without waiting for the clients. `drops` has Drops::total by queue.
-  Outcome<> set_left_early(const std::string& vhost, const json::object& drops);
+  // Records that a run ends without waiting for the clients. It stores Drops::latest.
+  Outcome<> set_left_early(const std::string& vhost, const Ledger& ledger);
   // The time since such a run ended, or an interrupted one last recorded that it was forwarding.
   std::optional<std::chrono::seconds> time_since_interruption(const std::string& vhost) const;
-  std::uint64_t earlier_drops(const Queue& queue) const;
+  DropBaseline earlier_drops(const Queue& queue) const;
 
   std::optional<StreamPosition> stream_position(const Queue& stream) const;
   Outcome<> set(const Queue& stream, const StreamPosition& stream_position);

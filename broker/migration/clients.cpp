@@ -44,8 +44,8 @@ Clients Clients::of(const json::value& statistics, const json::value& tracked,
                   !text_at(properties, "client_id").starts_with(migration_name))) {
         clients.known.push_back(title);
         const std::string protocol = text_at(row, "protocol");
-        if (protocol.contains("AMQP 1") || protocol.contains("MQTT"))
-          clients.uncounted_in.insert(text_at(row, "vhost"));
+        if (protocol.contains("AMQP 1")) clients.amqp10_in.insert(text_at(row, "vhost"));
+        if (protocol.contains("MQTT")) clients.mqtt_in.insert(text_at(row, "vhost"));
       } else {
         ++clients.identified_own;
       }

@@ -17,7 +17,7 @@ struct Clients {
   std::vector<std::string> unidentified;
   std::size_t identified_own = 0;
   // The vhosts with a known client of AMQP 1.0 or MQTT, whose publishes RabbitMQ does not count.
-  std::set<std::string> uncounted_in;
+  std::set<std::string> amqp10_in, mqtt_in;
 
   // Merges two listings of /api/connections. RabbitMQ's `statistics` include client properties, but
   // lag by seconds or are disabled. Its `tracked` connections are current, but lack the properties.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/migration/loss_check.h"
+#include "broker/migration/mqtt/mqtt_sessions.h"
 
 namespace warren::migration {
 
@@ -57,30 +58,36 @@ std::uint64_t new_drops(const json::value& queue, std::optional<std::uint64_t>& 
   return now >= before ? now - before : now;
 }
 
+// RabbitMQ's counts of acknowledgements lag or get lost, but at least so many messages were taken.
+std::uint64_t least_taken(const LedgerRow& row, std::uint64_t first_taken) {
+  return std::max(first_taken, row.drops.earlier.taken) + row.taken;
+}
+
 // RabbitMQ counts no drops for a queue, so they are what is left of its other counters. The result
 // is negative if the queue has had messages that these omit, such as dead letters.
-// Its acknowledgements lag or get lost, but they are at least `first_taken` and the migration's
-// own.
 std::int64_t missing_from(const json::value& queue, const LedgerRow& row, std::uint64_t first_taken,
                           std::uint64_t present) {
   const std::uint64_t taken =
-      std::max(taken_from(queue) + row.taken_uncounted, first_taken + row.taken);
+      std::max(taken_from(queue) + row.taken_uncounted, least_taken(row, first_taken));
   return static_cast<std::int64_t>(published_to(queue) - taken - present);
 }
 
-// The messages that an emptied queue has got since it had `published`, and that the migration has
-// not taken. Rejections and lost counts from before then can add to `missing`, but not to these.
+// The messages that an emptied queue has got since it had `published`, less those that the
+// migration has taken since `taken`. Earlier rejections and lost counts can add to `missing`, but
+// not to these.
 std::int64_t unread_in(const json::value& queue, const LedgerRow& row,
-                       std::optional<std::uint64_t> published, std::int64_t missing) {
+                       std::optional<std::uint64_t> published, std::uint64_t taken,
+                       std::int64_t missing) {
   if (!row.drops.may_hide_ttls || !row.is_verified || !published) return 0;
-  const auto unread = static_cast<std::int64_t>(published_to(queue) - *published - row.taken -
-                                                row.at_source.value_or(0));
+  const auto unread = static_cast<std::int64_t>(published_to(queue) - *published -
+                                                (row.taken - taken) - row.at_source.value_or(0));
   return std::max<std::int64_t>(std::min(unread, missing), 0);
 }
 
-// The queues of a vhost that dead letters may reach, whatever the bindings' keys.
-Outcome<std::set<QueueName>> dead_letter_targets(DropWatch::Broker broker,
-                                                 const std::string& vhost) {
+// The queues of a vhost that dead letters or MQTT's messages may reach, whatever the bindings'
+// keys.
+Outcome<std::set<QueueName>> uncounted_targets(DropWatch::Broker broker, const std::string& vhost,
+                                               bool has_mqtt) {
   const Outcome<json::value> rows = list_queues(broker.api, vhost);
   if (!rows) return std::unexpected(rows.error());
   std::set<QueueName> exchanges, queues;
@@ -89,8 +96,14 @@ Outcome<std::set<QueueName>> dead_letter_targets(DropWatch::Broker broker,
     if (exchange) exchanges.emplace(vhost, *exchange);
     if (exchange == "" && key) queues.emplace(vhost, *key);
   }
-  queues.merge(queues_behind(items_of(member(broker.inventory.definitions, "bindings")),
-                             [&](const QueueName& one) { return exchanges.contains(one); }));
+  const json::array& bindings = items_of(member(broker.inventory.definitions, "bindings"));
+  // Only the sessions' bindings show another mqtt.exchange.
+  if (has_mqtt) exchanges.emplace(vhost, "amq.topic");
+  for (const json::value& binding : bindings)
+    if (has_mqtt && mqtt_client_of(text_at(binding, "destination")))
+      exchanges.emplace(vhost, text_at(binding, "source"));
+  queues.merge(
+      queues_behind(bindings, [&](const QueueName& one) { return exchanges.contains(one); }));
   return queues;
 }
 
@@ -166,13 +179,14 @@ Outcome<> DropWatch::read_source(const std::string& vhost) {
     const std::uint64_t drops = new_drops(queue, counters.at_source);
     row.drops.count += drops;
     row.drops.suspect += row.readers.was_at_destination ? drops : 0;
-    row.drops.total = counters.at_source.value_or(0);
-    row.drops.has_history = row.drops.total != 0 && row.drops.total != row.drops.earlier;
+    const std::uint64_t total = row.drops.latest.unexplained = counters.at_source.value_or(0);
+    row.drops.has_history = total != 0 && total != row.drops.earlier.unexplained;
     if (!row.readers.was_at_destination || row.readers.is_at_source || has_polled) {
       counters.switched_at.reset();
       counters.published.reset();
     } else if (!counters.switched_at) {
-      counters.switched_at = std::chrono::steady_clock::now();
+      if (row.at_source == 0u) counters.switched_at = std::chrono::steady_clock::now();
+      counters.taken_at_switch = row.taken;
     } else if (!counters.published && asked_at > *counters.switched_at + reader_lag) {
       counters.published = published_to(queue);
     }
@@ -198,8 +212,8 @@ Outcome<bool> DropWatch::conclude(const std::string& vhost) {
   // A queue without counted publishes is idle, unless uncounted ones can reach it.
   std::optional<Outcome<std::set<QueueName>>> targets;
   const auto may_get_uncounted = [&](const QueueName& name) {
-    if (!targets) targets = dead_letter_targets(source_, vhost);
-    return uncounted_in_.contains(vhost) || !*targets || (*targets)->contains(name);
+    if (!targets) targets = uncounted_targets(source_, vhost, mqtt_in_.contains(vhost));
+    return amqp10_in_.contains(vhost) || !*targets || (*targets)->contains(name);
   };
   bool is_settled = true;
   for (const auto& [name, queue] : *listed) {
@@ -214,21 +228,26 @@ Outcome<bool> DropWatch::conclude(const std::string& vhost) {
     const std::int64_t late = missing - std::min(counters.missing, counters.missing_before);
     if (!row.drops.is_possible) {
       row.drops.at_rabbitmq = row.drops.suspect_at_rabbitmq =
-          unread_in(queue, row, counters.published, late);
+          unread_in(queue, row, counters.published, counters.taken_at_switch, late);
       is_settled &= row.drops.at_rabbitmq == 0;
       continue;
     }
-    const bool is_known =
-        has_counters && missing >= 0 && (missing == 0 || late >= 0) &&
-        !(row.drops.was_late && published_to(queue) == 0 && may_get_uncounted(name));
+    // Its publishers may have left since the earlier run.
+    const bool may_hide_all = published_to(queue) == 0 &&
+                              (row.drops.earlier.may_get_uncounted || may_get_uncounted(name));
+    const bool is_known = has_counters && missing >= 0 && (missing == 0 || late >= 0) &&
+                          !(row.drops.was_late && may_hide_all);
     row.drops.is_uncounted = !is_known;
     row.drops.at_rabbitmq = is_known ? std::max<std::int64_t>(missing - first, 0) : 0;
     row.drops.suspect_at_rabbitmq =
         is_known && row.drops.was_late ? std::max<std::int64_t>(late, 0) : 0;
-    row.drops.has_history =
-        !has_counters || missing < 0 || std::cmp_greater(missing, row.drops.earlier);
+    row.drops.has_history = !has_counters || missing < 0 || may_hide_all ||
+                            std::cmp_greater(missing, row.drops.earlier.unexplained);
     // A reading under load is inexact, and one that is too high would hide later drops.
-    row.drops.total = std::max<std::int64_t>(std::min(missing, first), 0) + row.taken_uncounted;
+    row.drops.latest = {
+        std::max<std::int64_t>(std::min(missing, first), 0) + row.taken_uncounted,
+        least_taken(row, counters.first_taken) - std::min(row.taken, row.taken_uncounted),
+        may_hide_all || missing < 0};
     is_settled &= !has_counters || (!row.drops.was_late && !row.drops.was_unattended &&
                                     (missing == 0 || missing == first));
   }

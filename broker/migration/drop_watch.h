@@ -13,6 +13,7 @@
 
 #include "broker/migration/api.h"
 #include "broker/migration/broker_inventory.h"
+#include "broker/migration/clients.h"
 #include "broker/migration/ledger.h"
 
 namespace warren::migration {
@@ -35,9 +36,9 @@ class DropWatch {
   // RabbitMQ's counters add up only once its queues are at rest, so they are judged at the end.
   // Returns whether the result holds even if they lag.
   Outcome<bool> conclude(const std::string& vhost);
-  // See Clients::uncounted_in.
-  void add_uncounted_clients(const std::set<std::string>& vhosts) {
-    uncounted_in_.insert(vhosts.begin(), vhosts.end());
+  void add_uncounted_clients(const Clients& clients) {
+    amqp10_in_.insert(clients.amqp10_in.begin(), clients.amqp10_in.end());
+    mqtt_in_.insert(clients.mqtt_in.begin(), clients.mqtt_in.end());
   }
   // When the source's statistics last showed a reader that the destination has not seen.
   std::chrono::steady_clock::time_point last_use() const { return last_use_; }
@@ -56,9 +57,10 @@ class DropWatch {
     // the reader switched. A reading under load is inexact.
     std::optional<std::int64_t> first_missing;
     std::int64_t missing = 0, missing_before = 0;
-    // Since when the queue has had a reader only at the destination, and the source's count of
-    // publishes once that includes all earlier ones.
+    // When the queue was first empty with a reader only at the destination, LedgerRow::taken at
+    // that time, and the source's count of publishes once that includes all earlier ones.
     std::optional<std::chrono::steady_clock::time_point> switched_at;
+    std::uint64_t taken_at_switch = 0;
     std::optional<std::uint64_t> published;
   };
 
@@ -70,7 +72,7 @@ class DropWatch {
   std::map<QueueName, Counters> counters_;
   std::map<std::string, std::chrono::steady_clock::time_point> next_reading_;  // by vhost
   std::chrono::steady_clock::time_point last_use_;
-  std::set<std::string> uncounted_in_;
+  std::set<std::string> amqp10_in_, mqtt_in_;  // as in Clients
 };
 
 }  // namespace warren::migration

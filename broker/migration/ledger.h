@@ -19,6 +19,14 @@ struct Readers {
   bool has_polled_source = false;
 };
 
+// The state of a queue's counters at the end of a run, from which the next run finds new drops.
+struct DropBaseline {
+  std::uint64_t unexplained = 0;  // the drops, and the messages that were taken uncounted
+  std::uint64_t taken = 0;        // at least, even if RabbitMQ has lost their counts
+  bool may_get_uncounted = false;
+  bool operator==(const DropBaseline&) const = default;
+};
+
 // The messages that a TTL or a length limit has removed during this run. See DropWatch.
 struct Drops {
   // The migration may have caused the suspect ones. The first two come from Warren's ledgers.
@@ -32,9 +40,8 @@ struct Drops {
   // The same since an earlier run left clients at the source, and whether the source's counters
   // may show drops beyond `earlier`.
   bool was_unattended = false, has_history = false;
-  // The messages that those counters leave unexplained: after that run, and after this one.
-  std::uint64_t earlier = 0, total = 0;
-  bool is_uncounted = false;  // the counters of a RabbitMQ source do not add up
+  DropBaseline earlier, latest;  // after that run, and after this one
+  bool is_uncounted = false;     // the counters of a RabbitMQ source do not add up
 };
 
 struct LedgerRow {

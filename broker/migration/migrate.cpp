@@ -104,13 +104,8 @@ class Migration {
 
   // After --no-wait, the source may drop messages whose readers have switched.
   Outcome<> record_end(const std::string& vhost) {
-    if (plan_.waits) return parts_.checkpoint.set_forwarding(vhost, false);
-    json::object drops;
-    for (auto at = parts_.ledger.lower_bound({vhost, ""});
-         at != parts_.ledger.end() && at->first.first == vhost; ++at)
-      if (const Drops& one = at->second.drops; one.is_possible && one.total > 0)
-        drops[at->first.second] = one.total;
-    return parts_.checkpoint.set_left_early(vhost, drops);
+    return plan_.waits ? parts_.checkpoint.set_forwarding(vhost, false)
+                       : parts_.checkpoint.set_left_early(vhost, parts_.ledger);
   }
 
   Outcome<> clean_up() {
@@ -310,7 +305,7 @@ class Migration {
     const Outcome<Clients> clients = list_clients(
         parts_.plan.source, parts_.definition_sync.vhosts(), parts_.handover.own_clients());
     if (!clients) return std::unexpected(clients.error());
-    parts_.drops.add_uncounted_clients(clients->uncounted_in);
+    parts_.drops.add_uncounted_clients(*clients);
     client_names_ = clients->describe(parts_.transfer.source_connections());
     const std::size_t count = clients->count(parts_.transfer.source_connections());
     // A reader that connects for a few milliseconds shows only in the statistics.

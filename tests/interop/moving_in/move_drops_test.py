@@ -125,15 +125,44 @@ def test_only_drops_after_a_run_that_did_not_wait_are_reported(from_either):
 
 
 @pytest.mark.slow
+def test_uncounted_messages_but_no_lost_counts_are_reported_after_a_run_that_did_not_wait(places):
+    """The acknowledgements for `moved` are never counted, and `idle` can get no dead letters."""
+    old, new = places
+    dated = {"x-message-ttl": 1}
+    queues = {"moved": {"x-max-length": 2}, "dead": dated, "idle": dated,
+              "dying": dated | {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}}
+    for queue, arguments in queues.items():
+        fill(old, queue, 2 if queue == "moved" else 0, arguments)
+    old.await_counted("moved", "publish", 2)
+    with proxy(old, hidden="ack") as port, contextlib.ExitStack() as readers:
+        options, http = ("--grace", "0", "--read-as", "amqp091"), f"http://127.0.0.1:{port}"
+        with Mover(old, new, "--no-wait", *options, http=http) as mover:
+            mover.succeeds()
+        ended = time.time()
+        for queue in ("moved", "dead", "idle"):
+            readers.enter_context(reader(new, queue))
+        for queue in ("moved", "dying"):
+            fill(old, queue, 2, queues[queue])
+        old.await_counted("moved", "publish", 4)
+        wait_until(lambda: old.count("dying") + old.count("dead") == 0 and time.time() > ended + 1,
+                   what="their expiry, and a pause of a whole second")
+        with Mover(old, new, *options, http=http) as mover:
+            assert mover.end() == 65, mover.output
+    assert warned_of(mover) == {"dead"} and "since an earlier run" in mover.output, mover.output
+
+
+@pytest.mark.slow
 def test_messages_with_their_own_ttl_that_expire_unread_are_reported(from_either):
-    """A message that the reader rejects before it leaves the source is no drop."""
+    """A message that the reader rejects before it leaves the source is no drop, and a backlog
+    that has moved hides none."""
     old, new = from_either
-    for queue, count in (("dated", 0), ("plain", 0), ("rejected", 3)):
+    for queue, count in (("dated", 10), ("plain", 0), ("rejected", 3)):
         fill(old, queue, count)
     with old.channel() as client:
         client.confirm_delivery()
         held = client.consume("rejected")
         tags = [next(held)[0].delivery_tag for _ in range(3)]
+        old.await_counted("dated", "publish", 10)
         old.await_counted("rejected", "publish", 3)
         with Mover(old, new, "--grace", "0") as mover:
             mover.says(TURN)
@@ -150,7 +179,7 @@ def test_messages_with_their_own_ttl_that_expire_unread_are_reported(from_either
                     client.basic_publish("", "dated", b"", pika.BasicProperties(expiration="0"))
                 fill(old, "rejected", 1)
                 take(1)
-                old.await_counted("dated", "publish", 5)
+                old.await_counted("dated", "publish", 15)
                 old.await_counted("rejected", "publish", 4)
                 client.connection.close()
                 assert mover.end() == 65, mover.output

@@ -18,6 +18,7 @@ import proton
 import pytest
 from amqp10_peer import composite, section
 from house import KINDS, NEW_TIMES, TURN, Mover, Place, check_degraded
+from move_readers_test import await_rounds
 from mqtt_peer import Will
 from one_node import Node
 from port_blocks import module_ports
@@ -318,6 +319,29 @@ def received(place: Place, client_id: str, version: int, count: int) -> list[Any
         if "message_expiry" in one.properties:
             one.properties["message_expiry"] = 0 < one.properties["message_expiry"] <= 600
     return sorted(got, key=lambda one: one.topic)  # each has its own queue
+
+
+def test_only_a_queue_that_mqtt_can_reach_may_have_dropped_uncounted_messages(
+        places: Places) -> None:
+    old, new, _ = places
+    with old.channel() as channel:
+        for queue in ("bound", "idle"):
+            channel.queue_declare(queue, durable=True, arguments={"x-message-ttl": 1})
+        channel.queue_declare("plain", durable=True)
+        channel.queue_bind("bound", "amq.topic", "#")
+    with contextlib.ExitStack() as stack:
+        with device(old):
+            wait_until(lambda: any(row.get("client_properties") and "MQTT" in row["protocol"]
+                                   for row in old.api.get("connections")), what="its statistics")
+            mover = stack.enter_context(
+                Mover(old, new, "--grace", "0", "--retained-topics", "/dev/null"))
+            mover.says(TURN)
+            worker = stack.enter_context(new.channel())
+            for queue in ("bound", "idle"):
+                worker.basic_consume(queue, print)
+            await_rounds(old, new)
+        assert mover.end() == 65, mover.output
+    assert re.findall(r"Warning: queue '(\w+)'", mover.output) == ["bound"], mover.output
 
 
 def test_mqtt_sessions_keep_their_messages_and_follow_the_next_connect(places: Places) -> None:

@@ -49,8 +49,9 @@ TEST(Clients, OnlyApplicationsOfOtherProtocolsPublishUncounted) {
       {"name": "d", "vhost": "c", "protocol": "AMQP 1-0"},
       {"name": "e", "vhost": "c", "protocol": "AMQP 1-0",
        "client_properties": {"product": "Warren"}}])");
-  EXPECT_EQ(Clients::of(rows, rows, {"a", "b", "c"}).uncounted_in,
-            (std::set<std::string>{"a", "b"}));
+  const Clients clients = Clients::of(rows, rows, {"a", "b", "c"});
+  EXPECT_EQ(clients.amqp10_in, std::set<std::string>{"a"});
+  EXPECT_EQ(clients.mqtt_in, std::set<std::string>{"b"});
 }
 
 TEST(Clients, OnlyTheShovelsOfOtherBrokersCount) {
