@@ -108,6 +108,8 @@ void Checkers::on_changed(GroupId group, const queue::ChangedMessage& changed) {
 
 void Checkers::on_applied(GroupId group, const queue_group::QueueApplied& applied, Stamp before) {
   note_contents(group, applied, before);
+  for (const SessionId session : applied.queues.ended)
+    ended_.emplace(group, session);
   for (const queue::Death& death : applied.queues.died)
     check_death(group, death);
   for (const queue::ChangedMessage& changed : applied.queues.changed_messages)
@@ -184,7 +186,8 @@ void Checkers::check_redelivered(const Place& place, const queue::Delivery& deli
                                  delivery.held.message.slot));
 }
 
-void Checkers::on_handout(GroupId group, const queue::Delivery& delivery, Stamp now) {
+void Checkers::on_handout(GroupId group, SessionId session, const queue::Delivery& delivery,
+                          Stamp now) {
   if (paused.contains(delivery.queue))
     world_.violation(fmt::format("queue {} delivers while it is paused", delivery.queue));
   if (delivery.offset) {  // held by nobody, and read as often as anybody likes
@@ -204,10 +207,10 @@ void Checkers::on_handout(GroupId group, const queue::Delivery& delivery, Stamp 
   bool before = !fresh;
   if (before) ++world_.tally["message handed out again"];
   // A leader's first handout may wait for the disk, while its later ones reach other sessions.
-  const auto [oldest, newest, all_flagged] = sent->second;
+  const auto [oldest, newest, all_flagged, holder] = sent->second;
   const bool is_first = all_flagged && checkout < oldest && checkout.term == newest.term;
   sent->second = {std::min(oldest, checkout), std::max(newest, checkout),
-                  all_flagged && delivery.redelivered};
+                  all_flagged && delivery.redelivered, checkout < newest ? holder : session};
   if (world_.trace)
     world_.note(fmt::format("handed out {}.{} of queue {} by checkout {}.{}{}",
                             delivery.held.message.entry, delivery.held.message.slot, delivery.queue,
@@ -260,7 +263,11 @@ void Checkers::on_delivery(GroupId group, const queue::Delivery& delivery) {
   // Under way since before a newer hand-out: its consumer was given up, or nearly so.
   auto sent = handed_out_.find(place);
   const bool overtaken = sent != handed_out_.end() && delivery.held.checkout < sent->second.newest;
-  if (settled_.contains(place) && !overtaken)
+  // The end of a session requeues its messages, which may then be dropped before they arrive.
+  const bool was_dropped = died_.contains(place) && sent != handed_out_.end() &&
+                           ended_.contains({group, sent->second.holder});
+  if (was_dropped) ++world_.tally["dropped on its way to an ended session"];
+  if (settled_.contains(place) && !overtaken && !was_dropped)
     world_.violation(fmt::format("queue {}: {}:{} came back after its settle was committed",
                                  delivery.queue, key.publisher, key.sequence));
   if (!overtaken) check_redelivered(place, delivery);

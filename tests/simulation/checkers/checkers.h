@@ -83,7 +83,7 @@ class Checkers {
   std::function<void(const Key&, QueueId)> after_confirm;  // may be empty
   void on_delivery(GroupId group, const queue::Delivery& delivery);
   // Put on its way by a leader, whether or not it arrives; at that replicated time.
-  void on_handout(GroupId group, const queue::Delivery& delivery, Stamp now);
+  void on_handout(GroupId group, SessionId session, const queue::Delivery& delivery, Stamp now);
   // A consumer whose session was never long out of reach was told that its ack is committed.
   void on_acked(GroupId group, QueueId queue, MessageId message);
   bool was_settled(GroupId group, QueueId queue, MessageId message) const {
@@ -132,8 +132,10 @@ class Checkers {
   struct Handouts {
     CheckoutId oldest, newest;
     bool all_flagged = true;
+    SessionId holder{};  // of the newest
   };
   std::map<Place, Handouts> handed_out_;
+  std::set<std::pair<GroupId, SessionId>> ended_;
   std::map<std::pair<Key, QueueId>, MessageId> ids_;  // as delivered
   struct First {
     std::uint64_t sequence;

@@ -139,7 +139,8 @@ void Watcher::on_sent(GroupId group, const session::ToClient& message) {
     for (const queue::Delivery& delivery : handed->deliveries) {
       if (is_moving(delivery)) continue;
       cluster_.last_handouts[delivery.queue] = {group, delivery.held.checkout};
-      cluster_.checkers.on_handout(group, delivery, process_.state(group)->stamp());
+      cluster_.checkers.on_handout(group, message.session, delivery,
+                                   process_.state(group)->stamp());
       cluster_.checkers.retries.on_handout(*led(group), delivery);
       cluster_.checkers.order.on_handout(group, process_.state(group)->machine(), delivery);
       cluster_.checkers.message_contents.on_handout(group, delivery, *process_.state(group));
@@ -148,7 +149,8 @@ void Watcher::on_sent(GroupId group, const session::ToClient& message) {
     const auto decoded = queue_group::decode_reply(reply->payload);
     const auto* got = decoded ? std::get_if<queue::GetReply>(&*decoded) : nullptr;
     if (got == nullptr || !got->delivery || is_moving(*got->delivery)) return;
-    cluster_.checkers.on_handout(group, *got->delivery, process_.state(group)->stamp());
+    cluster_.checkers.on_handout(group, message.session, *got->delivery,
+                                 process_.state(group)->stamp());
     cluster_.checkers.retries.on_handout(*led(group), *got->delivery);
     cluster_.checkers.order.on_handout(group, process_.state(group)->machine(), *got->delivery);
   }
