@@ -66,11 +66,11 @@ Outcome<> Checkpoint::set_left_early(const std::string& vhost, const Ledger& led
   json::object drops;
   for (auto at = ledger.lower_bound({vhost, ""}); at != ledger.end() && at->first.first == vhost;
        ++at)
-    if (const DropBaseline& one = at->second.drops.latest;
-        at->second.drops.is_possible && one != DropBaseline())
-      drops[at->first.second] = json::object{{"unexplained", one.unexplained},
-                                             {"taken", one.taken},
-                                             {"uncounted", one.may_get_uncounted}};
+    if (const Drops& one = at->second.drops;
+        (one.is_possible || one.has_dead_letter_route) && one.latest != DropBaseline())
+      drops[at->first.second] = json::object{{"unexplained", one.latest.unexplained},
+                                             {"taken", one.latest.taken},
+                                             {"uncounted", one.latest.may_get_uncounted}};
   const auto now_s = static_cast<std::uint64_t>(std::time(nullptr));
   return put(source_ + escaped(vhost),
              json::object{{"turned", vhost}, {"forwarded_at", now_s}, {"drops", drops}});

@@ -84,26 +84,30 @@ std::int64_t unread_in(const json::value& queue, const LedgerRow& row,
   return std::max<std::int64_t>(std::min(unread, missing), 0);
 }
 
-// The queues of a vhost that dead letters or MQTT's messages may reach, whatever the bindings'
-// keys.
+// The queues that dead letters or MQTT's messages may have reached, whatever the bindings' keys.
+// The counters of a `balanced` queue leave no room for dead letters, unless it is one of those.
 Outcome<std::set<QueueName>> uncounted_targets(DropWatch::Broker broker, const std::string& vhost,
-                                               bool has_mqtt) {
+                                               bool has_mqtt, const std::set<QueueName>& balanced) {
   const Outcome<json::value> rows = list_queues(broker.api, vhost);
   if (!rows) return std::unexpected(rows.error());
   std::set<QueueName> exchanges, queues;
-  for (const json::value& row : items_of(*rows)) {
-    const auto [exchange, key] = Queue::of(row).dead_letter_route;
-    if (exchange) exchanges.emplace(vhost, *exchange);
-    if (exchange == "" && key) queues.emplace(vhost, *key);
-  }
   const json::array& bindings = items_of(member(broker.inventory.definitions, "bindings"));
   // Only the sessions' bindings show another mqtt.exchange.
   if (has_mqtt) exchanges.emplace(vhost, "amq.topic");
   for (const json::value& binding : bindings)
     if (has_mqtt && mqtt_client_of(text_at(binding, "destination")))
       exchanges.emplace(vhost, text_at(binding, "source"));
-  queues.merge(
-      queues_behind(bindings, [&](const QueueName& one) { return exchanges.contains(one); }));
+  for (std::size_t known = SIZE_MAX; std::exchange(known, queues.size()) != queues.size();) {
+    for (const json::value& row : items_of(*rows)) {
+      const QueueName name{vhost, text_at(row, "name")};
+      if (balanced.contains(name) && !queues.contains(name)) continue;
+      const auto [exchange, key] = Queue::of(row).dead_letter_route;
+      if (exchange) exchanges.emplace(vhost, *exchange);
+      if (exchange == "" && key) queues.emplace(vhost, *key);
+    }
+    queues.merge(
+        queues_behind(bindings, [&](const QueueName& one) { return exchanges.contains(one); }));
+  }
   return queues;
 }
 
@@ -201,6 +205,20 @@ Outcome<> DropWatch::read_source(const std::string& vhost) {
   return {};
 }
 
+std::set<QueueName> DropWatch::balanced_in(const std::map<QueueName, json::value>& listed) {
+  std::set<QueueName> names;
+  for (const auto& [name, queue] : listed) {
+    const auto found = ledger_.find(name);
+    if (found == ledger_.end()) continue;
+    const LedgerRow& row = found->second;
+    if (std::cmp_equal(
+            missing_from(queue, row, counters_[name].first_taken, row.at_source.value_or(0)),
+            row.drops.earlier.unexplained))
+      names.insert(name);
+  }
+  return names;
+}
+
 Outcome<bool> DropWatch::conclude(const std::string& vhost) {
   next_reading_.erase(vhost);
   if (auto done = update(vhost); !done) return std::unexpected(done.error());
@@ -212,7 +230,8 @@ Outcome<bool> DropWatch::conclude(const std::string& vhost) {
   // A queue without counted publishes is idle, unless uncounted ones can reach it.
   std::optional<Outcome<std::set<QueueName>>> targets;
   const auto may_get_uncounted = [&](const QueueName& name) {
-    if (!targets) targets = uncounted_targets(source_, vhost, mqtt_in_.contains(vhost));
+    if (!targets)
+      targets = uncounted_targets(source_, vhost, mqtt_in_.contains(vhost), balanced_in(*listed));
     return amqp10_in_.contains(vhost) || !*targets || (*targets)->contains(name);
   };
   bool is_settled = true;
@@ -226,6 +245,10 @@ Outcome<bool> DropWatch::conclude(const std::string& vhost) {
         missing_from(queue, row, counters.first_taken, row.at_source.value_or(0));
     const std::int64_t first = counters.first_missing.value_or(0);
     const std::int64_t late = missing - std::min(counters.missing, counters.missing_before);
+    // A reading under load is inexact, and one that is too high would hide later drops.
+    row.drops.latest = {
+        std::max<std::int64_t>(std::min(missing, first), 0) + row.taken_uncounted,
+        least_taken(row, counters.first_taken) - std::min(row.taken, row.taken_uncounted)};
     if (!row.drops.is_possible) {
       row.drops.at_rabbitmq = row.drops.suspect_at_rabbitmq =
           unread_in(queue, row, counters.published, counters.taken_at_switch, late);
@@ -243,11 +266,7 @@ Outcome<bool> DropWatch::conclude(const std::string& vhost) {
         is_known && row.drops.was_late ? std::max<std::int64_t>(late, 0) : 0;
     row.drops.has_history = !has_counters || missing < 0 || may_hide_all ||
                             std::cmp_greater(missing, row.drops.earlier.unexplained);
-    // A reading under load is inexact, and one that is too high would hide later drops.
-    row.drops.latest = {
-        std::max<std::int64_t>(std::min(missing, first), 0) + row.taken_uncounted,
-        least_taken(row, counters.first_taken) - std::min(row.taken, row.taken_uncounted),
-        may_hide_all || missing < 0};
+    row.drops.latest.may_get_uncounted = may_hide_all || missing < 0;
     is_settled &= !has_counters || (!row.drops.was_late && !row.drops.was_unattended &&
                                     (missing == 0 || missing == first));
   }

@@ -66,6 +66,8 @@ class DropWatch {
 
   Outcome<> read_source(const std::string& vhost);
   Outcome<> read_destination(const std::string& vhost);
+  // The queues of a RabbitMQ whose counters show no drop or rejection beyond Drops::earlier.
+  std::set<QueueName> balanced_in(const std::map<QueueName, json::value>& listed);
 
   const Broker source_, destination_;
   Ledger& ledger_;

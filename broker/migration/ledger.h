@@ -33,6 +33,7 @@ struct Drops {
   std::uint64_t count = 0, suspect = 0, at_rabbitmq = 0, suspect_at_rabbitmq = 0;
   bool is_possible = false;    // the queue has a TTL or such a limit
   bool has_short_ttl = false;  // its messages can expire before a stopped application starts again
+  bool has_dead_letter_route = false;
   // It has no limit or expiry, but its messages may have TTLs that end before they are read.
   bool may_hide_ttls = false;
   // After its reader had switched, the source's queue may have reached its TTL or its limit.

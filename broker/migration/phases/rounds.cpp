@@ -80,6 +80,7 @@ std::vector<Queue> Rounds::update_ledger(const std::string& vhost, std::vector<Q
     row.drops.has_short_ttl = std::min(queue.ttl_ms.value_or(UINT64_MAX),
                                        row.own_ttl_ms.value_or(UINT64_MAX)) < short_ttl_ms;
     row.drops.is_possible = queue.can_drop() && follows_reader(queue);
+    row.drops.has_dead_letter_route = queue.dead_letter_route.exchange.has_value();
     row.drops.earlier = parts_.checkpoint.earlier_drops(queue);
     row.drops.may_hide_ttls = parts_.plan.waits && !queue.can_drop() && !queue.expires &&
                               std::min(queue.drop_length, queue.drop_bytes) == UINT64_MAX &&

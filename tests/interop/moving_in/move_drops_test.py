@@ -41,6 +41,10 @@ def dropped(mover, place, queue):
     return row_of(mover.output, place, queue).split()[4]
 
 
+def dying_to(queue):
+    return {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": queue}
+
+
 def warned_of(mover):
     """The queues that a warning names."""
     return {line.split("'")[1] for line in mover.output.splitlines()
@@ -126,14 +130,15 @@ def test_only_drops_after_a_run_that_did_not_wait_are_reported(from_either):
 
 @pytest.mark.slow
 def test_uncounted_messages_but_no_lost_counts_are_reported_after_a_run_that_did_not_wait(places):
-    """The acknowledgements for `moved` are never counted, and `idle` can get no dead letters."""
+    """The acknowledgements for `moved` are never counted, and `to-idle` drops nothing."""
     old, new = places
     dated = {"x-message-ttl": 1}
     queues = {"moved": {"x-max-length": 2}, "dead": dated, "idle": dated,
-              "dying": dated | {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}}
+              "dying": dated | dying_to("dead"), "to-idle": dying_to("idle")}
     for queue, arguments in queues.items():
-        fill(old, queue, 2 if queue == "moved" else 0, arguments)
-    old.await_counted("moved", "publish", 2)
+        fill(old, queue, 2 if queue in ("moved", "to-idle") else 0, arguments)
+    for queue in ("moved", "to-idle"):
+        old.await_counted(queue, "publish", 2)
     with proxy(old, hidden="ack") as port, contextlib.ExitStack() as readers:
         options, http = ("--grace", "0", "--read-as", "amqp091"), f"http://127.0.0.1:{port}"
         with Mover(old, new, "--no-wait", *options, http=http) as mover:
@@ -144,6 +149,7 @@ def test_uncounted_messages_but_no_lost_counts_are_reported_after_a_run_that_did
         for queue in ("moved", "dying"):
             fill(old, queue, 2, queues[queue])
         old.await_counted("moved", "publish", 4)
+        old.await_counted("dying", "publish", 2)
         wait_until(lambda: old.count("dying") + old.count("dead") == 0 and time.time() > ended + 1,
                    what="their expiry, and a pause of a whole second")
         with Mover(old, new, *options, http=http) as mover:
@@ -187,13 +193,14 @@ def test_messages_with_their_own_ttl_that_expire_unread_are_reported(from_either
 
 
 def test_dead_letters_that_all_expire_unread_are_reported(places):
-    """RabbitMQ's counters of their queues equal those of an idle one."""
+    """RabbitMQ's counters of their queues equal those of an idle one. The queue that leads to
+    `idle` drops nothing, and that to `bound` gets only dead letters."""
     old, new = places
     dated = {"x-message-ttl": 1}
     queues = {"named": dated, "bound": dated, "idle": dated, "plain": None,
-              "to-name": dated | {"x-dead-letter-exchange": "",
-                                  "x-dead-letter-routing-key": "named"},
-              "to-exchange": dated | {"x-dead-letter-exchange": "amq.fanout"}}
+              "to-idle": dying_to("idle"), "to-name": dated | dying_to("named"),
+              "relay": dated | {"x-dead-letter-exchange": "amq.fanout"},
+              "to-relay": dated | dying_to("relay")}
     for queue, arguments in queues.items():
         fill(old, queue, 0, arguments)
     with old.channel() as client:
@@ -203,9 +210,11 @@ def test_dead_letters_that_all_expire_unread_are_reported(places):
             freeze(mover.process.pid)
             for queue in ("named", "bound", "idle"):
                 readers.enter_context(reader(new, queue))
-            for queue in ("to-name", "to-exchange"):
+            for queue in ("to-name", "to-relay", "to-idle"):
                 fill(old, queue, 5, queues[queue])
-            wait_until(lambda: not any(map(old.count, reversed(queues))), what="their expiry")
+                old.await_counted(queue, "publish", 5)
+            wait_until(lambda: not any(map(old.count, ("to-name", "named", "to-relay", "relay",
+                                                       "bound"))), what="their expiry")
             mover.process.send_signal(signal.SIGCONT)
             await_rounds(old, new)
             client.connection.close()
