@@ -35,6 +35,19 @@ void CallSequencer::run_if_decided() {
   if (undecided_ == 0 && when_decided_) std::exchange(when_decided_, nullptr)();
 }
 
+Result<void> CallSequencer::after_routable(std::string_view call, Step rest) {
+  if (client_.work_budget().may_route()) return rest();
+  when_routable_ = wait(call, std::move(rest));
+  client_.await_routable();
+  return {};
+}
+
+void CallSequencer::run_if_routable() {
+  if (!when_routable_) return;
+  if (!client_.work_budget().may_route()) return client_.await_routable();
+  std::exchange(when_routable_, nullptr)();
+}
+
 void CallSequencer::prolong() {
   deadline_ = client_.context().reactor().now() + client_.context().settings().synchronous_timeout;
 }
@@ -49,7 +62,7 @@ void CallSequencer::on_tick(BootTime now) {
 
 void CallSequencer::abandon() {
   busy_ = false;
-  when_decided_ = nullptr;
+  when_decided_ = when_routable_ = nullptr;
 }
 
 void CallSequencer::close() {

@@ -96,6 +96,9 @@ class CallSequencer {
   // Runs `rest` once all publishes and requeues have an outcome, so that a get sees what was
   // published before it.
   Result<void> after_decided(std::string_view call, Step rest);
+  // Runs `rest` once the node has its routing lease.
+  Result<void> after_routable(std::string_view call, Step rest);
+  void run_if_routable();
   // Restarts the timeout of a wait that has made progress.
   void prolong();
   void wait_for_ever() { deadline_ = BootTime::max(); }
@@ -126,7 +129,7 @@ class CallSequencer {
   std::string_view call_;
   BootTime deadline_{0};
   std::uint64_t undecided_ = 0;
-  std::function<void()> when_decided_;
+  std::function<void()> when_decided_, when_routable_;
   CallbackGuard guard_;
 };
 

@@ -130,6 +130,7 @@ void Channel::rest() {
 void Channel::go_on() {
   deliverer_.deliver_withheld();
   publisher_.route_waiting();
+  sequencer_.run_if_routable();
 }
 
 void Channel::on_sent(std::uint64_t bytes) {

@@ -10,6 +10,27 @@
 
 namespace warren::service {
 
+namespace {
+
+// True if the client has long held messages that consumers on other nodes could take. One with
+// exclusive queues does not count, because it would lose those with its connection.
+bool blocks_queue(Client& client, BootTime now) {
+  const ReactorContext& context = client.context();
+  const std::optional<BootTime> since = client.work_budget().held_since();
+  if (!since || now - *since < context.settings().synchronous_timeout ||
+      context.definitions().may_route() || !client.exclusive_queues().empty())
+    return false;
+  const auto is_wanted_elsewhere = [&](const queue::Delivery& delivery) {
+    const catalog::QueueInfo* queue = context.catalog().queue(delivery.queue);
+    return !delivery.offset && queue != nullptr && queue->durable && !queue->auto_delete;
+  };
+  return std::ranges::any_of(client.channels(), [&](const Channel* channel) {
+    return std::ranges::any_of(channel->subscriber().withheld(), is_wanted_elsewhere);
+  });
+}
+
+}  // namespace
+
 Client::Client(std::shared_ptr<ReactorContext> context, std::uint64_t key, std::string name,
                ClientSink& sink, Kind kind)
     : context_(std::move(context)),
@@ -96,22 +117,23 @@ void Client::go_on() {
 
 void Client::await_routable() {
   if (std::exchange(awaits_route_, true)) return;
-  auto resume = guard_.guard([this] {
-    awaits_route_ = false;
-    if (work_budget_.holds_deliveries()) release_deliveries();
-    go_on();
-  });
   if (work_budget_.may_route())
-    context_->reactor().post(std::move(resume));
+    context_->reactor().post(guard_.guard([this] { on_routable(); }));
   else
-    context_->definitions().when_routable(std::move(resume));
+    context_->await_routable();
+}
+
+void Client::on_routable() {
+  if (!std::exchange(awaits_route_, false)) return;
+  if (work_budget_.holds_deliveries()) release_deliveries();
+  go_on();
 }
 
 void Client::release_deliveries() {
   if (!work_budget_.may_route()) return await_routable();
   context_->apply_missed_closings();
   cancel_unreadable();
-  work_budget_.hold_deliveries(false);
+  work_budget_.release_deliveries();
 }
 
 void Client::on_publish_in_alarm() {
@@ -126,6 +148,12 @@ void Client::on_sent(std::uint64_t bytes) {
 bool Client::on_tick(BootTime now) {
   if (const std::optional<Error> why = closing_ ? std::nullopt : login_.check_validity(now)) {
     end(*why);
+    return false;
+  }
+  if (!closing_ && blocks_queue(*this, now)) {
+    end({ReplyCode::internal_error,
+         "this node cannot deliver messages, because it cannot reach the other nodes or cannot "
+         "write to its disk: connect to another node"});
     return false;
   }
   if (const Milliseconds waited = pace_.on_tick(now); waited > Milliseconds(0))
@@ -188,6 +216,13 @@ void Client::close(std::function<void()> done) {
   begin_close();
   exclusive_queues_->end(closes_.begin([] {}));
   closes_.when_none(std::move(done));
+}
+
+void hold_without_lease(Client& client) {
+  WorkBudget& budget = client.work_budget();
+  if (budget.may_route() || budget.holds_deliveries()) return;
+  budget.hold_deliveries(client.context().reactor().now());
+  client.await_routable();
 }
 
 }  // namespace warren::service

@@ -93,7 +93,9 @@ class Client {
   PendingCloses& closes() { return closes_; }
   void add(Channel& channel) { channels_.push_back(&channel); }
   void remove(Channel& channel) { std::erase(channels_, &channel); }
+  // The channels go on once the node has its routing lease.
   void await_routable();
+  void on_routable();
   // Tells FlowControl whether the publish may pass despite the alarm.
   void on_publish_in_alarm();
   // Returns ClientSink::may_skip_ticks().
@@ -132,5 +134,9 @@ class Client {
   bool awaits_route_ = false, awaits_fetch_ = false, closing_ = false;
   CallbackGuard guard_;
 };
+
+// Call it before sending messages. A node without its routing lease may have missed a revocation,
+// so this makes WorkBudget::holds_deliveries() true.
+void hold_without_lease(Client& client);
 
 }  // namespace warren::service

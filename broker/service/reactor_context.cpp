@@ -151,6 +151,16 @@ void ReactorContext::apply_missed_closings() {
   current->parameters().for_each_change(before->parameters(), apply);
 }
 
+void ReactorContext::await_routable() {
+  if (std::exchange(awaits_route_, true)) return;
+  definitions().when_routable(guard_.guard([this] {
+    awaits_route_ = false;
+    // Any client may leave meanwhile.
+    for (const auto& [key, tracked] : auto(clients_))
+      if (clients_.contains(key)) tracked.client->on_routable();
+  }));
+}
+
 // Iterates over a copy, because a client may unregister during its tick.
 void ReactorContext::tick() {
   const BootTime now = reactor().now();

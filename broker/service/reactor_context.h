@@ -23,6 +23,7 @@
 #include "broker/runtime/timer.h"
 #include "broker/service/backend/definitions.h"
 #include "broker/service/backend/groups.h"
+#include "broker/service/callback_guard.h"
 #include "broker/service/interceptor.h"
 #include "broker/service/memory/memory_waiters.h"
 #include "broker/service/memory/restrictions.h"
@@ -137,6 +138,9 @@ class ReactorContext {
   // Ends the connections that an operator has closed while this node did not answer. It does
   // nothing unless the catalog has changed.
   void apply_missed_closings();
+  // Calls Client::on_routable() once the node has its routing lease. The clients share one
+  // callback, so those that leave meanwhile cost no memory.
+  void await_routable();
 
  private:
   void tick();
@@ -161,7 +165,8 @@ class ReactorContext {
   std::uint64_t draws_;
   std::string alarm_;
   Restrictions restrictions_;
-  bool stopped_ = false;
+  bool stopped_ = false, awaits_route_ = false;
+  CallbackGuard guard_;
 };
 
 // 320: the node stops.

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include "broker/service/callback_guard.h"
 #include "broker/service/reactor_context.h"
 
@@ -37,8 +38,10 @@ class WorkBudget {
   void end_input() { lease_ = Lease::ask_always; }
   // True from a delivery that arrives without the lease, until the lease is back and the client's
   // permissions have been checked.
-  bool holds_deliveries() const { return holds_deliveries_; }
-  void hold_deliveries(bool holds) { holds_deliveries_ = holds; }
+  bool holds_deliveries() const { return held_since_.has_value(); }
+  std::optional<BootTime> held_since() const { return held_since_; }
+  void hold_deliveries(BootTime now) { held_since_ = now; }
+  void release_deliveries() { held_since_.reset(); }
 
  private:
   enum class Lease : std::uint8_t { ask_always, ask_once, held };
@@ -50,7 +53,8 @@ class WorkBudget {
   const Settings& settings_;
   const std::function<void()> ended_, renewed_;
   std::size_t targets_ = 0, bytes_ = 0, deliveries_ = 0;
-  bool open_ = false, yields_ = false, holds_deliveries_ = false;
+  std::optional<BootTime> held_since_;
+  bool open_ = false, yields_ = false;
   Lease lease_ = Lease::ask_always;
   CallbackGuard guard_;
 };

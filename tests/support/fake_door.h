@@ -50,6 +50,7 @@ class FakeDoor final : public service::Groups,
       for (auto& resume : std::exchange(routable_waiters_, {}))
         resume();
   }
+  std::size_t route_waiters() const { return routable_waiters_.size(); }
   void set_writable(bool value) {
     writable_now = value;
     if (value)

@@ -88,7 +88,7 @@ metrics::Flow flow_of(const OutgoingMessage& outgoing, bool no_ack) {
 }  // namespace
 
 void Deliverer::take(std::span<queue::Delivery> deliveries) {
-  check_lease();
+  hold_without_lease(client_);
   const BootTime now = client_.context().reactor().now();
   ConsumerWindows& windows = ack_tracker_.windows();
   Consumer* consumer = nullptr;
@@ -115,15 +115,8 @@ void Deliverer::take(std::span<queue::Delivery> deliveries) {
   windows.tell();
 }
 
-// A node without its routing lease may have missed a revocation.
-void Deliverer::check_lease() {
-  if (client_.work_budget().may_route()) return;
-  client_.work_budget().hold_deliveries(true);
-  client_.await_routable();
-}
-
 void Deliverer::send(std::vector<queue::Delivery> deliveries) {
-  if (!deliveries.empty()) check_lease();
+  if (!deliveries.empty()) hold_without_lease(client_);
   for (queue::Delivery& delivery : deliveries)
     withheld_.push_back(std::move(delivery));
   uncopied_ += deliveries.size();

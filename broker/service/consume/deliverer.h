@@ -66,7 +66,6 @@ class Deliverer final : public CreditSink {
     if (client_.work_budget().holds_deliveries()) return false;
     return !paused_ && !sends_body() && sink_.has_room();
   }
-  void check_lease();
   void copy_withheld();
   void recount_withheld();
   void deliver(Consumer& consumer, const queue::Delivery& delivery, BootTime now);

@@ -301,12 +301,10 @@ void Subscriber::end_cancelled(const std::string& tag, const Then<>& then) {
 
 // A node without its routing lease may have missed a revocation.
 Result<void> Subscriber::get(std::string_view name, bool no_ack, const Then<bool>& then) {
-  if (!client_.work_budget().may_route()) {
-    client_.context().definitions().when_routable(sequencer_.wait(
-        "basic.get",
-        [this, name = std::string(name), no_ack, then] { return get(name, no_ack, then); }));
-    return {};
-  }
+  if (!client_.work_budget().may_route())
+    return sequencer_.after_routable("basic.get", [this, name = std::string(name), no_ack, then] {
+      return get(name, no_ack, then);
+    });
   return sequencer_.when_authorized("basic.get", [this, name = std::string(name), no_ack, then] {
     return try_get(name, no_ack, then);
   });

@@ -78,6 +78,25 @@ TEST_F(Consume, WithoutALeaseAGetWaits) {
   EXPECT_FALSE(client.expect<amqp::BasicGetOk>(1).redelivered);
 }
 
+TEST_F(Consume, AbandonedGetsDoNotPileUpWithoutALease) {
+  Client patient(port());
+  open(patient, 1);
+  patient.sync(1);
+  door_.run([&] { door_.set_routable(false); });
+  patient.send(1, amqp::BasicGet{0, "q", false});
+  for (int i = 0; i < 3; ++i) {
+    Client client(port());
+    client.open();
+    client.send(1, amqp::BasicGet{0, "none", false});
+    client.open_channel(2);
+  }
+  door_.run([&] {
+    EXPECT_EQ(door_.route_waiters(), 1u);
+    door_.set_routable(true);
+  });
+  patient.expect<amqp::BasicGetOk>(1);
+}
+
 TEST_F(Consume, AGetThatIsAnsweredAfterARevocationRequeuesItsMessage) {
   door_.run([&] {
     door_.apply(catalog::PutUser{"limited", "x", "x", {}});
