@@ -84,11 +84,19 @@ bool Subscriptions::finish() {
 
 void Subscriptions::flush() {
   if (!is_changing() || finish_change()) {
-    if (replay_ && !replay_->advance()) replay_.reset();
+    if (replay_ && may_replay() && !replay_->advance()) replay_.reset();
     if (!replay_) reader_.go_on();
     begin_waiting();
   }
   reader_.flush();
+}
+
+// Retained messages do not pass through the channel, which makes these checks for other messages.
+bool Subscriptions::may_replay() {
+  service::hold_without_lease(context_.client);
+  if (context_.client.work_budget().holds_deliveries()) return false;
+  channel_.subscriber().cancel_unreadable();
+  return !reader_.needs_update();
 }
 
 // Returns false while it waits for the cluster.

@@ -47,6 +47,7 @@ class Subscriptions final : private service::ChannelSink, private service::Publi
   void load();
   void begin_change();
   bool finish_change();
+  bool may_replay();
 
   void on_refused(const Error& error, Cause cause) override;
   void on_ready() override {}
