@@ -13,7 +13,7 @@ namespace warren::service {
 namespace {
 
 // True if the client has long held messages that consumers on other nodes could take. One with
-// exclusive queues does not count, because it would lose those with its connection.
+// exclusive or auto-delete queues does not count, because those would end with its connection.
 bool blocks_queue(Client& client, BootTime now) {
   const ReactorContext& context = client.context();
   const std::optional<BootTime> since = client.work_budget().held_since();
@@ -22,11 +22,19 @@ bool blocks_queue(Client& client, BootTime now) {
     return false;
   const auto is_wanted_elsewhere = [&](const queue::Delivery& delivery) {
     const catalog::QueueInfo* queue = context.catalog().queue(delivery.queue);
-    return !delivery.offset && queue != nullptr && queue->durable && !queue->auto_delete;
+    return !delivery.offset && queue != nullptr && queue->durable;
   };
-  return std::ranges::any_of(client.channels(), [&](const Channel* channel) {
-    return std::ranges::any_of(channel->subscriber().withheld(), is_wanted_elsewhere);
-  });
+  const auto keeps_its_queue = [&](const auto& tagged) {
+    const catalog::QueueInfo* queue = context.catalog().queue(tagged.second.queue);
+    return queue != nullptr && queue->auto_delete;
+  };
+  bool blocks = false;
+  for (const Channel* channel : client.channels()) {
+    const Subscriber& subscriber = channel->subscriber();
+    if (std::ranges::any_of(subscriber.consumers().by_tag(), keeps_its_queue)) return false;
+    blocks = blocks || std::ranges::any_of(subscriber.withheld(), is_wanted_elsewhere);
+  }
+  return blocks;
 }
 
 }  // namespace

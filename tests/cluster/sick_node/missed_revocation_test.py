@@ -103,29 +103,32 @@ def test_only_the_user_who_may_still_read_gets_the_later_messages(nodes, flags):
 
 
 @pytest.mark.slow
-def test_a_consumer_that_gets_nothing_gives_way_to_its_standby(nodes, flags):
+@pytest.mark.parametrize("kind", ["exclusive", "auto_delete"])
+def test_a_consumer_that_gets_nothing_gives_way_to_its_standby(nodes, flags, kind):
     _, healthy, sick = leader_first(nodes)
     with (connect_without_heartbeats(healthy) as standby,
           connect_without_heartbeats(sick) as active, connect_without_heartbeats(sick) as owner):
         channel = standby.channel()
         channel.confirm_delivery()
-        queues = {"jobs": active, "other-jobs": owner}
-        own = owner.channel().queue_declare("", exclusive=True).method.queue
+        jobs, other_jobs = f"jobs-{kind}", f"other-jobs-{kind}"
+        queues = {jobs: active, other_jobs: owner}
+        own = owner.channel().queue_declare("", **{kind: True}).method.queue
+        owner.channel().basic_consume(own, lambda *_: None)
         bodies = []
         for name, connection in queues.items():
             channel.queue_declare(name, durable=True, arguments={"x-single-active-consumer": True})
             connection.channel().basic_consume(name, lambda *delivery: bodies.append(delivery[-1]))
-        channel.basic_consume("jobs", lambda *delivery: bodies.append(delivery[-1]))
+        channel.basic_consume(jobs, lambda *delivery: bodies.append(delivery[-1]))
 
         with cannot_write(sick, flags):
-            end_the_lease(channel, "padding")
+            end_the_lease(channel, f"padding-{kind}")
             for name in reversed(queues):
                 channel.basic_publish("", name, name.encode(), mandatory=True)
             wait_until(lambda: standby.process_data_events(0.1) or bodies, 60, what="the standby")
             with pytest.raises(pika.exceptions.ConnectionClosedByBroker, match="another node"):
                 active.sleep(10)
 
-        # Its exclusive queue would be lost with its connection.
+        # Its own queue would be lost with its connection.
         wait_until(lambda: owner.process_data_events(0.1) or bodies[1:], what="the owner")
-        assert bodies == [b"jobs", b"other-jobs"]
+        assert bodies == [jobs.encode(), other_jobs.encode()]
         owner.channel().queue_declare(own, passive=True)
