@@ -20,6 +20,8 @@ constexpr Milliseconds session_open_timeout{15'000};
 constexpr Milliseconds longest_open_retry{250};
 // Covers the errors of the kernel's age of a CONNECT, and of the group's time after a failover.
 constexpr Milliseconds connect_age_margin{250};
+// A leader that is always slower than the margin must not keep a client out.
+constexpr int most_slow_answers = 4;
 
 Error error_of_open(queue::Outcome outcome) {
   if (outcome.code != queue::OutcomeCode::rejected)
@@ -82,23 +84,29 @@ void SessionOpener::on_guarded_connect(queue::Outcome outcome) {
 }
 
 // The repeated connect ends only that session, however late it is applied. The delay is measured
-// before the query, so a slow answer cannot make an older session look like a later one.
+// before the query, so a slow answer cannot make an older session look like a later one. It can
+// make a later one look older, so the query is then repeated.
 void SessionOpener::end_unless_later(MqttEpoch existing) {
   const auto end = [this, existing] {
     connect_.epoch = existing;
     send_connect();
   };
-  const BootTime delay = arrived_at_ ? ports_.reactor.now() - *arrived_at_ : BootTime(0);
+  const BootTime asked_at = ports_.reactor.now();
+  const BootTime delay = arrived_at_ ? asked_at - *arrived_at_ : BootTime(0);
   if (delay <= connect_age_margin) return end();
   const queue_group::PartQuery query{
       mqtt_part_id,
       mqtt_recent_use_query(record_.key, existing,
                             std::chrono::floor<Milliseconds>(delay - connect_age_margin))};
   ports_.groups.ask(
-      record_.group, query, guard_.guard([this, end](const Result<std::optional<Bytes>>& answer) {
+      record_.group, query,
+      guard_.guard([this, end, existing, asked_at](const Result<std::optional<Bytes>>& answer) {
         const auto is_later =
             answer && *answer ? decode_mqtt_recent_use((*answer)->view()) : std::nullopt;
         if (!is_later) return retry_.start(longest_open_retry, [this] { send_connect(); });
+        if (!*is_later && ports_.reactor.now() - asked_at > connect_age_margin &&
+            ++slow_answers_ < most_slow_answers)
+          return end_unless_later(existing);
         if (!*is_later) return end();
         finish(fail(ReplyCode::internal_error,
                     "this CONNECT was delayed, and would end the MQTT session of a later "

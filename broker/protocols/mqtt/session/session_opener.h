@@ -51,6 +51,7 @@ class SessionOpener {
   MqttOperation connect_;  // until it is sent for the last time
   std::string exchange_;
   std::optional<BootTime> arrived_at_;
+  int slow_answers_ = 0;
   MqttStatus status_;
   std::optional<std::uint64_t> recorded_checksum_;  // of the inventory, until that is checked
   bool had_record_ = false, has_lost_parts_ = false, are_replaced_fenced_ = false;
