@@ -20,7 +20,8 @@ namespace web = boost::beast::http;
 using boost::system::error_code;
 using Addresses = tls::BlockingClient::Addresses;
 
-constexpr std::uint64_t max_response_bytes = 256u << 20;  // a listing of a million queues
+// A listing of a million queues fits, and so does a page of a stream with the largest message.
+constexpr std::uint64_t max_response_bytes = 576u << 20;
 // A proxy may add long cookies and policies. Beast cannot store a longer header.
 constexpr std::uint32_t max_response_head_bytes = 64u << 10;
 
