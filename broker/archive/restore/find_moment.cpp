@@ -55,8 +55,8 @@ Result<RecordPair> find_records(BucketReader& reader, std::uint64_t until_ms) {
     const auto listed = reader.list(records_prefix(timeline), "", [&](const auto& object) {
       const auto name = RecordName::parse(timeline, object.name);
       if (name && name->first_ms != 0)
-        (name->first_ms <= until_ms ? pair.found : pair.later) = {timeline, object.name,
-                                                                  name->first_ms};
+        (name->first_ms <= until_ms ? pair.found : pair.later) =
+            FoundRecord{timeline, object.name, name->first_ms};
       return !pair.found;
     });
     if (!listed) return std::unexpected(listed.error());
