@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(warren VERSION 0.5.0 LANGUAGES CXX
+project(warren VERSION 0.6.0 LANGUAGES CXX
         DESCRIPTION "A clustered message broker for queues and streams")
 
 set(oldest_GNU 16)

@@ -59,7 +59,7 @@ TOPOLOGY = {
 def space(tmp_path_factory):
     folder = tmp_path_factory.mktemp("operators")
     (folder / "cluster.yaml").write_text(block(PAGE, "yaml").replace(
-        "registry.example/warren:0.5.0", os.environ["WARREN_TEST_KUBERNETES_IMAGE"]) + SMALL)
+        "registry.example/warren:0.6.0", os.environ["WARREN_TEST_KUBERNETES_IMAGE"]) + SMALL)
     with Namespace() as space:
         host = OneHost(local_shell(LIMIT_S, cwd=folder), {"messaging": space.name})
         host.follow(PAGE, [Run(1, "apply"), Run(1, "wait"), Run(1, "list_members")])
@@ -198,7 +198,7 @@ def test_a_single_node_with_only_tls(tmp_path):
                                      "tls.key": pair.keyfile.read_text(),
                                      "ca.crt": authority.cacertfile.read_text()}))
         cluster = block(PAGE, "yaml").replace("replicas: 3", "replicas: 1").replace(
-            "registry.example/warren:0.5.0", os.environ["WARREN_TEST_KUBERNETES_IMAGE"])
+            "registry.example/warren:0.6.0", os.environ["WARREN_TEST_KUBERNETES_IMAGE"])
         tls = "  tls: {secretName: tls, caSecretName: tls, disableNonTLSListeners: true}\n"
         space.kubectl("apply", "--filename", "-", given=(cluster + SMALL + tls).encode())
         space.kubectl("wait", "--for=condition=AllReplicasReady", "rabbitmqcluster/mq",
