@@ -161,15 +161,16 @@ def get_unroutable_messages_back(count):
 
 
 def shovel_backlogs(count, messages, size=3_000_000, timeout=PATIENCE, running_first=False):
-    """Each shovel has a backlog of its own, which arrives before or after the shovel starts."""
-    place = Place(PORT, PORT + 1, "shovels").make()
+    """Each shovel has a backlog of its own, which arrives before or after the shovel starts.
+    A second vhost would be a second tenant, and the node would refuse the larger one's clients."""
+    place = Place(PORT, PORT + 1, "%2F")
 
     def define():
         """One import, so that all begin at once."""
         place.api.do("POST", "definitions", {"parameters": [
-            {"component": "shovel", "vhost": place.vhost, "name": f"s{number}", "value": {
-                "src-uri": "amqp:///shovels", "src-queue": f"from{number}",
-                "dest-uri": "amqp:///shovels", "dest-queue": "to"}} for number in range(count)]})
+            {"component": "shovel", "vhost": "/", "name": f"s{number}", "value": {
+                "src-uri": "amqp://", "src-queue": f"from{number}",
+                "dest-uri": "amqp://", "dest-queue": "to"}} for number in range(count)]})
 
     with place.channel() as channel:
         channel.confirm_delivery()
@@ -179,7 +180,7 @@ def shovel_backlogs(count, messages, size=3_000_000, timeout=PATIENCE, running_f
         channel.queue_declare("to", durable=True)
         if running_first:
             define()
-            wait_until(lambda: len(place.api.get("consumers/shovels")) == count, timeout,
+            wait_until(lambda: len(place.api.get("consumers/%2F")) == count, timeout,
                        interval=1, what="the shovels to start")
         for _ in range(messages):
             channel.basic_publish("amq.fanout", "", os.urandom(size))

@@ -186,7 +186,7 @@ def test_960_running_shovels_that_get_backlogs_at_once_end_their_alarm(node):
     """The node closes stalled sources. As after any lost connection, a window may arrive twice."""
     place = loads.shovel_backlogs(960, 20, 100_000, PATIENCE, running_first=True)
     loads.wait_until(lambda: not any(
-        row["messages"] for row in place.api.get("queues/shovels?columns=name,messages")
+        row["messages"] for row in place.api.get("queues/%2F?columns=name,messages")
         if row["name"] != "to"), PATIENCE, interval=1, what="all sources to be empty")
     closed = node.log.read_text().count("closed, because it has not")
     assert 960 * 20 <= place.count("to") <= (960 + closed) * 20
