@@ -30,8 +30,9 @@ CALLERS = {
     Rule(TAGS, NOBODY): "Users of the vhost",
     Rule(POLICYMAKERS, NOBODY): "Policymakers of the vhost",
     access_table.ADMINISTRATORS: "Administrators"}
-RABBITMQ_ROUTES = ("RabbitMQ's API reference describes these routes, and the OpenAPI file has a "
-                   "summary of each. They are listed by who may use them.")
+RABBITMQ_ROUTES = ("RabbitMQ's API reference describes these routes. `GET /api/` lists those that "
+                   "Warren serves. The OpenAPI file marks them `x-rabbitmq`, and says what each "
+                   "does and who may use it.")
 INTERNAL_ROUTES = ("Further routes serve `warrenctl` and the web UI, and may change in any "
                    "version. The OpenAPI file marks them `x-internal`, and says what each does "
                    "and who may use it.")
@@ -134,13 +135,6 @@ class Section:
                 for route, one in self.routes.items()]
         return "\n".join([f"### {self.title}", "", f"Access: {usual.lower()}{but}.", "",
                           "| Request | Purpose |", "| --- | --- |", *rows])
-
-    def list_by_access(self) -> str:
-        requests: dict[str, list[str]] = {}
-        for route in self.routes:
-            requests.setdefault(callers(route), []).append(f"`{' '.join(route)}`")
-        return "\n".join([f"### {self.title}", "",
-                          *(f"- **{who}:** {', '.join(some)}" for who, some in requests.items())])
 
 
 class Descriptions:
@@ -252,7 +246,6 @@ class Descriptions:
         parts = ["## Warren's own routes"]
         parts += [one.table() for one in self.sections if one.kind == "public"]
         parts += ["## RabbitMQ's routes", RABBITMQ_ROUTES]
-        parts += [one.list_by_access() for one in self.sections if one.kind == "rabbitmq"]
         parts += ["## Internal routes", INTERNAL_ROUTES]
         return "\n" + "\n\n".join(parts) + "\n"
 

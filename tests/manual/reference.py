@@ -1,4 +1,4 @@
-"""Generates the reference pages for the tools and the settings from the programs' own help."""
+"""Generates the reference pages for warrenctl and the settings from the programs' own help."""
 
 import itertools
 import re
@@ -9,13 +9,14 @@ from typing import NamedTuple
 
 WARRENCTL_TOP = """# warrenctl commands
 
-This page is generated from `warrenctl help COMMAND`, which also has an example for most commands.
-[Use the command line](../operate/command-line.md) explains how to connect to a node, the output
-formats and the exit codes.
+This page is generated from `warrenctl help COMMAND`, which also has examples, and the columns of
+each listing. [Use the command line](../operate/command-line.md) explains how to connect to a node,
+the output formats and the exit codes.
 
     warrenctl [OPTIONS] COMMAND [ARGUMENT...]
 
-A command without a usage line takes only the options of all commands.
+A command without a usage line takes only the options of all commands. An option that means the same
+for several commands of a section is described at the first.
 """
 SETTINGS_TOP = """# Settings
 
@@ -34,34 +35,9 @@ These keys are applied, and [Settings](settings.md) describes them. `warren-serv
 lists which of the keys on that page come from RabbitMQ.
 
 """
-PERF_TOP = """# warren-perf
-
-`warren-perf` generates load, and measures throughput and latency, against Warren or another broker.
-[Performance](performance.md) has its results. The options are generated from `warren-perf --help`.
-"""
-PERF_PROTOCOLS = """## Other protocols
-
-With AMQP 1.0, `--confirm` limits the unsettled messages, and without it they are sent settled.
-`--prefetch` is the link credit, which is renewed only for accepted messages. `--rpc` is not
-supported.
-
-MQTT 5 and STOMP 1.2 take the host, login, virtual host and TLS settings from `--uri`. With
-`--messages`, a run waits for every message, so use `--time` at QoS 0, where a broker may drop some.
-
-| Option | MQTT | STOMP |
-| --- | --- | --- |
-| `--queue`, `--queues` | The topics. Consumers of one topic share a subscription. | The queues |
-| `--confirm` | Publishes at QoS 1. | Asks for a receipt for each message. |
-| `--prefetch` | Receive Maximum. The broker's `mqtt.prefetch` also applies. | `prefetch-count` |
-| `--in-flight` | A message that the broker drops counts until the run ends. | Not supported |
-| `--auto-ack` | Subscribes at QoS 0. | `ack:auto` instead of `ack:client` |
-| `--transient` | Clean instead of persistent sessions | Transient queues and messages |
-"""
 # Words that Markdown could misread, or that are easier to read as code.
 CODE = re.compile(r"(?<![\w`-])(--[a-z][\w-]*|\$\w+|[A-Za-z][\w.]*_[\w.*]*[\w*]"
                   r"|[a-z][a-z-]*(?:\.[a-z]+)+|\w+://[^\s,]+|name@host(?::port)?)")
-# An example is shown if it has what a usage line cannot show: JSON, a pattern, a URL or an address.
-HAS_SYNTAX = re.compile(r"[{^*#=<>]|://")
 # A command's help has this form of the common option.
 DRY_RUN = ("--dry-run", "Show what the command would do, and change nothing")
 
@@ -104,38 +80,20 @@ def short_usage(usage: str, options: list[tuple[str, str]]) -> str:
     return before + placeholder + after.replace(" [OPTIONS]", "")
 
 
-def column_lists(name: str, defaults: list[str], columns: list[str],
-                 long_listings: dict[str, list[str]]) -> str:
-    """A listing that has all columns of an earlier long one names only its own."""
-    base = next((one for one, its in long_listings.items() if set(its) <= set(columns)), None)
-    known = defaults + long_listings.get(base or "", [])
-    others = [code(column) for column in columns if column not in known]
-    if base:
-        others.append(f"{'and ' if others else ''}those of [`{base}`](#{base})")
-    elif len(columns) > 20:
-        long_listings[name] = columns
-    return " ".join(f"{kind} columns: {', '.join(names)}." for kind, names in (
-        ("Default", list(map(code, defaults))), ("Other", others)) if names) + "\n"
-
-
-def command_section(warrenctl: Path, name: str, common_options: list[tuple[str, str]],
-                    long_listings: dict[str, list[str]]) -> str:
+def command_section(warrenctl: Path, name: str, described: set[tuple[str, str]]) -> str:
+    """Describes the options that are not in `described`, and adds them to it."""
     top, *paragraphs, _ = output_of(warrenctl, "help", name).split("\n\n")
     summary, usage = top.replace(" [OPTIONS]", "").split("\nUsage: ")
     parts: list[str] = []
     for paragraph in paragraphs:
         heading, _, body = paragraph.partition("\n")
         if heading == "Options:":
-            own = [row for row in rows_in(body) if row not in common_options]
+            own = [row for row in rows_in(body) if row not in described]
+            described.update(own)
             usage = short_usage(usage, own)
             parts.append(option_list(own))
-        elif columns := re.fullmatch(r"Columns \(default: (.*)\):", heading):
-            parts.append(column_lists(name, columns[1].split(), body.split(), long_listings))
-        elif heading != "Example:":
+        elif not heading.startswith(("Columns (default: ", "Example:")):
             parts.append(prose(paragraph) + "\n")
-        elif HAS_SYNTAX.search(body):
-            # Indented code would continue the list of options.
-            parts.append(f"Example: `{body.strip()}`\n")
     usage_line = f"    {usage}\n" if usage != f"warrenctl {name}" else ""
     return "\n".join(filter(None, [f"### {name}\n", prose(summary) + "\n", usage_line, *parts]))
 
@@ -145,19 +103,15 @@ def warrenctl_page(programs: Path) -> str:
     listing = output_of(warrenctl, "help", "--all")
     sections = dict(re.findall(r"(?m)^(\w.*):\n((?:  .*\n)+)", listing))
     options = rows_in(sections.pop("Options"))
-    long_listings: dict[str, list[str]] = {}
-    contents = "".join(f"- [{title}](#{title.lower().replace(' ', '-')})\n" for title in sections)
-    parts = [WARRENCTL_TOP, contents, "## Options of all commands\n", option_list(options)]
+    parts = [WARRENCTL_TOP, "## Options of all commands\n", option_list(options)]
     for title, section in sections.items():
         parts.append(f"## {title}\n")
         if title.startswith("RabbitMQ commands"):
-            by_reason = itertools.groupby(rows_in(section), key=lambda row: row[1])
-            parts.append(table(["Commands", "Reason"],
-                               [[", ".join(code(name) for name, _ in rows), prose(reason)]
-                                for reason, rows in by_reason]))
+            names = ", ".join(code(name) for name, _ in rows_in(section))
+            parts.append(f"{names}.\n\n`warrenctl help --all` gives the reasons.\n")
         else:
-            parts += [command_section(warrenctl, name, [*options, DRY_RUN], long_listings)
-                      for name, _ in rows_in(section)]
+            described = {*options, DRY_RUN}
+            parts += [command_section(warrenctl, name, described) for name, _ in rows_in(section)]
     return "\n".join(parts)
 
 
@@ -263,21 +217,9 @@ def rabbitmq_settings_page(programs: Path) -> str:
     return page
 
 
-def perf_page(programs: Path) -> str:
-    _, options, example = output_of(programs / "warren-perf", "--help").split("\n\n")[:3]
-    rows = []
-    for entry in re.split(r"\n  (?=-)", options)[1:]:
-        usage, description = re.split(r"\s{2,}", entry, maxsplit=1)
-        names = usage.split()[0].replace("{false}", "").split(",")
-        rows.append([", ".join(map(code, names)), prose(description)])
-    return "\n".join([PERF_TOP, f"    {example.splitlines()[1].strip()}\n",
-                      table(["Option", "Description"], rows), PERF_PROTOCOLS])
-
-
 # Each function takes the directory of the programs.
 PAGES: dict[str, Callable[[Path], str]] = {
     "warrenctl.md": warrenctl_page,
-    "warren-perf.md": perf_page,
     "settings.md": settings_page,
     "rabbitmq-settings.md": rabbitmq_settings_page,
 }

@@ -8,8 +8,8 @@ import pytest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 ALL_PAGES = [ROOT / "README.md", *sorted(DOCS.rglob("*.md"))]
-GENERATED = {"limits.md", "metrics.md", "rabbitmq-settings.md", "settings.md", "warren-perf.md",
-             "warrenctl.md", "http-routes.md"}
+GENERATED = {"limits.md", "metrics.md", "rabbitmq-settings.md", "settings.md", "warrenctl.md",
+             "http-routes.md"}
 FOR_DEVELOPERS = {"architecture.md", "CONTRIBUTING.md"}
 BY_RELEASE = {"CHANGELOG.md"}  # it names releases, and grows with each
 WRITTEN = [page for page in ALL_PAGES if "internals" not in page.relative_to(ROOT).parts
