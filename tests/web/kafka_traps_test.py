@@ -5,10 +5,11 @@ from kafka_client import KafkaClient
 from kafka_cluster import KAFKA_OFFSET
 from kafka_transactions import TransactionalProducer
 from lockout_test import warnings_of
-from nodes import running
+from nodes import api_of, running
 from playwright.sync_api import expect
 from stream_pages_test import expect_cells
 from ui import Ui, button, fill
+from warren_cluster import wait_until
 
 TOPIC, PAGE = "warren/kafka/topics/%2F/bills", "/kafka-topics/%2F/bills"
 GROUP, GROUP_PAGE = "warren/kafka/groups/%2F/payer", "/kafka-groups/%2F/payer"
@@ -130,15 +131,24 @@ def test_an_empty_cleanup_policy_is_not_shown_as_delete(ui, api):
 
 @pytest.mark.slow
 def test_a_search_without_a_quorum_has_an_unknown_result(browser):
-    with (running(3, settings=["kafka.enabled=true"]) as cluster,
+    """First some partitions lose their quorum, and then the catalog does."""
+    with (running(3, settings=["kafka.enabled=true", "warren.replicas=1"]) as cluster,
           Ui(browser, cluster.http_address(1)) as ui):
-        with KafkaClient((cluster.host(1), cluster.port(1) + KAFKA_OFFSET)) as client:
-            client.create_topic("bills", 3)
+        cluster.wait_for_leaders(1)
+        api_of(cluster).do("PUT", TOPIC, {"partitions": 6})
+        lost = sum(cluster.leader_of(f"bills-{number}") == 3 for number in range(6))
+        assert lost > 0
         ui.sign_in().open(f"{PAGE}?tab=records&text=wanted")
         expect(ui.main).to_contain_text("No matching records")
-        cluster.kill(2)
         cluster.kill(3)
-        expect(ui.main).to_contain_text("No leader responds for 3 partitions")
+        expect(ui.main).to_contain_text(f"No leader responds for {lost} partition")
         button(ui.main, "Search").click()
         expect(ui.main).to_contain_text("The result is unknown")
+        expect(ui.main).not_to_contain_text("No matching records")
+
+        cluster.kill(2)
+        wait_until(lambda: api_of(cluster).ask("POST", f"{TOPIC}/search").status == 503,
+                   what="the end of the routing lease")
+        button(ui.main, "Search").click()
+        expect(ui.main).to_contain_text("no messages can be read")
         expect(ui.main).not_to_contain_text("No matching records")
