@@ -203,6 +203,11 @@ def test_one_node_at_a_time_moves_messages_until_it_dies(cluster, apis, api, cha
 
 @pytest.mark.parametrize("victim", [pytest.param("request", marks=pytest.mark.slow), "leader"])
 def test_nothing_is_lost_if_a_node_dies_meanwhile(cluster, apis, channel, name, victim):
+    def has_taken_over():
+        answer = api.ask("POST", f"warren/queues/%2F/{dead}/redrive", {})
+        assert answer.status in (200, 409), answer
+        return answer.status == 200
+
     count, api = 10_000, apis[1]
     dead = declare(channel, name)
     leader = cluster.node(3 if victim == "leader" else 2)["name"]
@@ -219,6 +224,8 @@ def test_nothing_is_lost_if_a_node_dies_meanwhile(cluster, apis, channel, name, 
     try:
         assert progress < count, "the node was killed too late"
         assert (failure is not None) == (victim == "request")
+        if victim == "request":
+            wait_until(has_taken_over, what="node 1 to see that the claim's owner is down")
         wait_until(lambda: redrive(api, dead) and length(api, dead) == 0)
         missing = set(map(str, range(count)))
         for _, properties, _ in channel.consume(name, auto_ack=True, inactivity_timeout=20):
