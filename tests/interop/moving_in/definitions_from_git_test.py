@@ -300,6 +300,9 @@ def test_topics_grants_and_limits_return_from_an_export(node, api):
     ("policies", "apply_to", "apply-to"), ("policies", "ApplyTo", "apply-to"),
     ("bindings", "routing-key", "routing_key"), ("bindings", "routingKey", "routing_key"),
     ("queues", "argument", "arguments"), ("exchanges", "typ", "type"),
+    ("queues", "args", "arguments"), ("exchanges", "Args", "arguments"),
+    ("policies", "prio", "priority"), ("bindings", "key", "routing_key"),
+    ("users", "pass", "password"), ("vhosts", "queue_type", "default_queue_type"),
     ("users", "pasword", "password"), ("users", "limit", "limits"), ("vhosts", "limit", "limits")])
 def test_an_entry_with_a_misspelt_key_is_refused(node, api, section, wrong, right):
     file = team("typos")
@@ -326,10 +329,11 @@ def test_a_dry_run_finds_misspelt_keys_in_nested_objects(node):
 def test_other_unknown_keys_are_ignored(node):
     file = team("extras")
     for entries in file.values():
-        entries[0]["comment"] = "kept in git"
+        entries[0] |= {"comment": "kept in git", "note": "", "date": "", "on": ""}
     file["vhosts"][0] |= {"tracing": False, "cluster_state": {}, "defaultqueuetype": "classic"}
     file["queues"][0] |= {"type": "classic", "exclusive": False, "state": "running"}
     file["bindings"][0]["properties_key"] = "~"
+    file["bindings"][0].pop("destination_type", None)  # "destination" does not abbreviate it
     assert run(node, file).stderr == ""
 
 

@@ -30,7 +30,8 @@ constexpr OptionalKeys optional_entry_keys[] = {
     {"exchanges", {"type", "durable", "auto_delete", "internal", "arguments"}},
     {"queues", {"durable", "auto_delete", "arguments"}},
     {saved_topics_section, {"settings", "partitions"}},
-    {"bindings", {"destination_type", "routing_key", "arguments"}},
+    // "destination" is required, but must not count as an abbreviation.
+    {"bindings", {"destination", "destination_type", "routing_key", "arguments"}},
 };
 
 std::string bare_key(std::string_view key) {
@@ -40,14 +41,21 @@ std::string bare_key(std::string_view key) {
   return letters;
 }
 
+// Both are bare keys. An abbreviation may keep the plural's "s", as "args" does.
+bool resembles(std::string_view given, std::string_view key) {
+  constexpr std::size_t shortest_abbreviation = 3;
+  if (edit_distance(given, key) <= 2) return true;
+  if (given.ends_with('s')) given.remove_suffix(1);
+  return given.size() >= shortest_abbreviation && key.contains(given);
+}
+
 std::string misspelt_key_among(std::span<const std::string_view> keys,
                                const boost::json::object& entry) {
   for (const std::string_view missing : keys) {
     if (missing.empty() || entry.contains(missing)) continue;
     for (const auto& member : entry)
       if (const std::string_view given = member.key();
-          !std::ranges::contains(keys, given) &&
-          edit_distance(bare_key(given), bare_key(missing)) <= 2)
+          !std::ranges::contains(keys, given) && resembles(bare_key(given), bare_key(missing)))
         return fmt::format(R"(its key "{:.100}" is unknown: write "{}", or remove it)", given,
                            missing);
   }

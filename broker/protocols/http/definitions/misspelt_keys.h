@@ -10,7 +10,8 @@
 namespace warren::http {
 
 // Why the entry is refused. Empty unless it lacks an optional key of its section, and has an
-// unknown one that differs from that by at most two letters, apart from case and separators.
+// unknown one that is a part of that or differs from it by at most two letters, apart from case and
+// separators.
 std::string misspelt_key_fault(std::string_view section, const boost::json::object& entry);
 
 }  // namespace warren::http
