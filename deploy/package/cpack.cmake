@@ -24,7 +24,6 @@ set(CPACK_DEBIAN_PACKAGE_VERSION ${WARREN_PACKAGE_VERSION})
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_COMPRESSION_TYPE xz)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_DEBUGINFO_PACKAGE ON)
 
 # The distribution's libraries here are the least that the programs need elsewhere. If they need a
@@ -43,25 +42,32 @@ set(CPACK_DEBIAN_TOOLS_PACKAGE_NAME warren-tools)
 set(CPACK_DEBIAN_TOOLS_PACKAGE_DEPENDS "${common}, libssl3, liblz4-1, libzstd1")
 set(CPACK_DEBIAN_TOOLS_PACKAGE_RECOMMENDS ca-certificates)
 set(CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA "")
+# CPack's strict permissions would make the triggers executable. These copies have the right modes.
 foreach(script postinst prerm triggers)
-  list(APPEND CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA
-    ${CMAKE_CURRENT_SOURCE_DIR}/debian/tools/${script})
+  set(copy ${CMAKE_CURRENT_BINARY_DIR}/tools-control/${script})
+  set(mode OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
+  if(NOT script STREQUAL "triggers")
+    list(APPEND mode OWNER_EXECUTE GROUP_EXECUTE WORLD_EXECUTE)
+  endif()
+  configure_file(debian/tools/${script} ${copy} COPYONLY FILE_PERMISSIONS ${mode})
+  list(APPEND CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA ${copy})
 endforeach()
 set(CPACK_DEBIAN_TOOLS_DESCRIPTION "tools of the Warren message broker
- warrenctl, the operator's command line with rabbitmqctl's verbs, and
- warren-perf, a load generator for AMQP brokers.")
+warrenctl, the operator's command line with rabbitmqctl's verbs, and
+warren-perf, a load generator for AMQP brokers.")
 
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME warren-server)
 set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "${common}, libgnutls30, libcurl4 (>= 7.88), \
 libssl3, zlib1g, libbz2-1.0, liblz4-1, libzstd1, passwd, debconf (>= 0.5) | debconf-2.0")
 set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS "warren-tools, logrotate, ca-certificates")
+set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA "")
 foreach(script postinst prerm postrm conffiles templates)
   list(APPEND CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA
     ${CMAKE_CURRENT_SOURCE_DIR}/debian/server/${script})
 endforeach()
 set(CPACK_DEBIAN_SERVER_DESCRIPTION "clustered AMQP message broker
- RabbitMQ's clients connect to it unchanged. Every durable queue is
- replicated by Raft; a confirmed message is on the disks of a majority.")
+RabbitMQ's clients connect to it unchanged. Every durable queue is
+replicated by Raft; a confirmed message is on the disks of a majority.")
 
 include(CPack)
