@@ -11,8 +11,9 @@ import api_contract
 import timing
 
 JSON = {"Content-Type": "application/json"}
-# A node also says this if it, or the others, have stalled for longer than its routing lease.
+# A node also says these if it, or the others, have stalled for longer than its routing lease.
 NO_QUORUM = "nothing was changed, because this node cannot reach a quorum"
+NO_LEASE = "no messages can be read, because this node cannot reach a quorum"
 
 
 def authorization(login: str = "guest:guest") -> dict[str, str]:
@@ -64,7 +65,8 @@ class Management:
     def do(self, method: str, path: str, body: object = None) -> Any:
         answer = timing.repeat_after_stall(
             lambda: self.ask(method, path, body),
-            lambda answer: answer.status == 503 and NO_QUORUM in str(answer.body))
+            lambda answer: answer.status == 503 and any(
+                reason in str(answer.body) for reason in (NO_QUORUM, NO_LEASE)))
         assert answer.status < 300, f"{method} {path}: {answer}"
         return answer.body
 

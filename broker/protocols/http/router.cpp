@@ -28,6 +28,7 @@
 #include "broker/protocols/http/visibility.h"
 #include "broker/protocols/http/web/browser_rules.h"
 #include "broker/runtime/refusal_log.h"
+#include "broker/service/reactor_context.h"
 
 namespace warren::http {
 
@@ -106,7 +107,18 @@ std::optional<Response> authorize(const Context& context, Access access, const R
   return std::nullopt;
 }
 
+// Until the node has a service, it cannot read messages, and the handler says why.
+std::optional<Response> refuse_without_lease(const Context& context) {
+  const auto service = context.service();
+  if (!service || service->definitions().may_route()) return std::nullopt;
+  return error_response(503, "service_unavailable",
+                        "no messages can be read, because this node cannot reach a quorum or has "
+                        "fallen behind it, so its permissions may be outdated. Use another node, "
+                        "or see docs/operate/quorum-loss.md");
+}
+
 std::optional<Response> refuse_without_quorum(const Context& context, const Route& route) {
+  if (route.quorum == Quorum::needed_to_read) return refuse_without_lease(context);
   if (route.method == "GET" || route.quorum == Quorum::not_needed || !context.lacks_quorum())
     return std::nullopt;
   return error_response(503, "service_unavailable",

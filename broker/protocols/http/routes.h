@@ -32,10 +32,13 @@ enum class Access : std::uint8_t {
   administrator,
 };
 
-// Whether a route that is not a GET works on a node that has lost its quorum.
+// Whether a route works on a node that has lost its quorum.
 enum class Quorum : std::uint8_t {
-  needed,      // the router refuses it then, because a proposed change could take effect later
+  needed,      // refused unless it is a GET, because a proposed change could take effect later
   not_needed,  // it only reads, concerns nodes or connections, or recovers the quorum
+  // It returns messages, which may be newer than a revocation that the node has missed. The router
+  // refuses it from the moment at which the routing lease ends.
+  needed_to_read,
 };
 
 struct Route {

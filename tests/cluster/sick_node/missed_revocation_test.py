@@ -7,6 +7,7 @@ import pytest
 from diagnosing import api
 from kafka_client import FETCH, KafkaClient, one_partition
 from kafka_cluster import KAFKA_OFFSET
+from management import NO_LEASE
 from mqtt_peer import PUBLISH, Peer
 from operations import MQTT_OFFSET, connect_without_heartbeats
 from sick_node_test import cannot_write, leader_first
@@ -100,6 +101,39 @@ def test_only_the_user_who_may_still_read_gets_the_later_messages(nodes, flags):
         assert kept.stream.chunk().offsets == range(1)
         assert b"later" in wait_until(lambda: kept.fetch().records, what="the record")
         assert kept.mqtt.receive().retain
+
+
+def test_http_shows_no_messages_but_still_lists_and_exports(nodes, flags):
+    _, healthy, sick = leader_first(nodes)
+    api(healthy).do("PUT", "users/former", {"password": "secret", "tags": "administrator"})
+    api(healthy).do("PUT", "permissions/%2F/former", {"configure": "", "write": "", "read": ".*"})
+    former = api(sick, "former:secret")
+    browse = "queues/%2F/private/messages"
+    with healthy.connect() as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        channel.queue_declare("private", durable=True)
+        wait_until(lambda: former.ask("GET", browse).status == 200, what="the lease")
+        with cannot_write(sick, flags):
+            end_the_lease(channel, "stuffing")
+            api(healthy).do("DELETE", "users/former")
+            channel.basic_publish("", "private", b"later", mandatory=True)
+            for method, path in (
+                    ("GET", browse), ("GET", f"warren/{browse}"),
+                    ("GET", "warren/queues/%2F/private/search"),
+                    ("GET", "warren/queues/%2F/private/delayed"),
+                    ("GET", "warren/retained/%2F"), ("GET", "warren/mqtt-sessions/%2F/device"),
+                    ("POST", "warren/kafka/topics/%2F/events/search"),
+                    ("GET", "warren/kafka/topics/%2F/events/values/0/0"),
+                    ("GET", "warren/backup/streams/%2F/events-0/rows?from=0"),
+                    ("POST", "warren/backup/groups/1"), ("POST", "warren/backup/groups/1/1")):
+                answer = former.ask(method, path, {} if method == "POST" else None)
+                assert answer.status == 503 and NO_LEASE in str(answer.body), (path, answer)
+            for path in ("queues", "users", "definitions", "warren/problems", "warren/status"):
+                assert api(sick).ask("GET", path).status == 200, path
+
+    wait_until(lambda: "later" in str(api(sick).ask("GET", browse).body), what="the message")
+    assert former.ask("GET", browse).status == 401
 
 
 @pytest.mark.slow

@@ -178,7 +178,7 @@ std::span<const Route> backup_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "warren/backup", get_backup, Access::administrator},
       {"POST", "warren/backup/groups/:group", read_backup_group, Access::administrator,
-       Quorum::not_needed},
+       Quorum::needed_to_read},
       {"POST", "warren/backup/pause/:token", change_transfer_pause, Access::administrator},
       {"PUT", "warren/backup/pause/:token", change_transfer_pause, Access::administrator},
       {"DELETE", "warren/backup/pause/:token", change_transfer_pause, Access::administrator},

@@ -150,7 +150,8 @@ std::span<const Route> stream_row_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "warren/backup/streams/:vhost/:queue/bounds", get_stream_bounds,
        Access::administrator},
-      {"GET", "warren/backup/streams/:vhost/:queue/rows", get_stream_rows, Access::administrator},
+      {"GET", "warren/backup/streams/:vhost/:queue/rows", get_stream_rows, Access::administrator,
+       Quorum::needed_to_read},
   });
   return routes;
 }

@@ -126,7 +126,7 @@ std::span<const Route> failed_group_routes() {
       {"GET", "warren/recovery/groups/:group", get_failed_group, Access::administrator},
       {"POST", "warren/recovery/groups/:group", give_up_failed_group, Access::administrator},
       {"POST", "warren/backup/groups/:group/:source", read_failed_group, Access::administrator,
-       Quorum::not_needed},
+       Quorum::needed_to_read},
   });
   return routes;
 }

@@ -284,9 +284,9 @@ std::span<const Route> kafka_record_routes() {
   using enum Access;
   static constexpr auto routes = std::to_array<Route>({
       {"POST", "warren/kafka/topics/:vhost/:topic/search", search_kafka_topic, vhost,
-       Quorum::not_needed},
+       Quorum::needed_to_read},
       {"GET", "warren/kafka/topics/:vhost/:topic/values/:partition/:offset", get_kafka_record_value,
-       vhost},
+       vhost, Quorum::needed_to_read},
   });
   return routes;
 }

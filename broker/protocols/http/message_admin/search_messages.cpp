@@ -109,8 +109,10 @@ boost::asio::awaitable<Response> search_queue(Context& context, Request request)
 
 std::span<const Route> message_search_routes() {
   static constexpr auto routes = std::to_array<Route>({
-      {"GET", "warren/queues/:vhost/:queue/search", search_queue, Access::vhost},
-      {"GET", "warren/queues/:vhost/:queue/delayed", search_queue, Access::vhost},
+      {"GET", "warren/queues/:vhost/:queue/search", search_queue, Access::vhost,
+       Quorum::needed_to_read},
+      {"GET", "warren/queues/:vhost/:queue/delayed", search_queue, Access::vhost,
+       Quorum::needed_to_read},
   });
   return routes;
 }

@@ -271,8 +271,9 @@ std::size_t shown_bytes_of(const queue::Delivery& message, const Payload& payloa
 
 std::span<const Route> browse_routes() {
   static constexpr auto routes = std::to_array<Route>({
-      {"GET", "queues/:vhost/:queue/messages", get_messages, Access::vhost},
-      {"GET", "warren/queues/:vhost/:queue/messages", browse_any_queue, Access::administrator},
+      {"GET", "queues/:vhost/:queue/messages", get_messages, Access::vhost, Quorum::needed_to_read},
+      {"GET", "warren/queues/:vhost/:queue/messages", browse_any_queue, Access::administrator,
+       Quorum::needed_to_read},
   });
   return routes;
 }

@@ -278,7 +278,8 @@ std::span<const Route> stored_session_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "warren/mqtt-sessions", list_mqtt_sessions, Access::login},
       {"GET", "warren/mqtt-sessions/:vhost", list_mqtt_sessions, Access::vhost},
-      {"GET", "warren/mqtt-sessions/:vhost/:client", get_mqtt_session, Access::vhost},
+      {"GET", "warren/mqtt-sessions/:vhost/:client", get_mqtt_session, Access::vhost,
+       Quorum::needed_to_read},
       {"DELETE", "warren/mqtt-sessions/:vhost/:client", delete_mqtt_session, Access::vhost},
       {"GET", "warren/mqtt-sessions/:vhost/:client/subscriptions", get_mqtt_subscriptions,
        Access::vhost},

@@ -316,7 +316,8 @@ awaitable<Response> store_retained(Context& context, Request request) {
 
 std::span<const Route> retained_routes() {
   static constexpr auto routes = std::to_array<Route>({
-      {"GET", "warren/retained/:vhost", list_or_delete_retained, Access::vhost},
+      {"GET", "warren/retained/:vhost", list_or_delete_retained, Access::vhost,
+       Quorum::needed_to_read},
       {"POST", "warren/retained/:vhost", store_retained, Access::administrator},
       {"DELETE", "warren/retained/:vhost", list_or_delete_retained, Access::vhost},
   });
