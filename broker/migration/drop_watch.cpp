@@ -175,7 +175,7 @@ Outcome<> DropWatch::read_source(const std::string& vhost) {
     const bool has_taken =
         has_risen(counters.taken, taken_from(queue)) && row.received + row.confirmed == 0;
     if ((has_polled || has_taken) && !row.readers.was_at_destination)
-      last_use_ = std::chrono::steady_clock::now();
+      last_reads_[name] = std::chrono::steady_clock::now();
     row.has_other_exits |= has_polled && row.outstanding() > 0;
     row.readers.has_polled_source |= polls > 0;
     row.readers.was_at_source |= row.received + row.confirmed == 0 &&
@@ -203,6 +203,13 @@ Outcome<> DropWatch::read_source(const std::string& vhost) {
     counters.first_missing = counters.first_missing.value_or(missing);
   }
   return {};
+}
+
+std::optional<QueueName> DropWatch::recently_read() const {
+  const auto now = std::chrono::steady_clock::now();
+  for (const auto& [name, read_at] : last_reads_)
+    if (now <= read_at + reader_lag) return name;
+  return std::nullopt;
 }
 
 std::set<QueueName> DropWatch::balanced_in(const std::map<QueueName, json::value>& listed) {

@@ -40,8 +40,9 @@ class DropWatch {
     amqp10_in_.insert(clients.amqp10_in.begin(), clients.amqp10_in.end());
     mqtt_in_.insert(clients.mqtt_in.begin(), clients.mqtt_in.end());
   }
-  // When the source's statistics last showed a reader that the destination has not seen.
-  std::chrono::steady_clock::time_point last_use() const { return last_use_; }
+  // A queue for which the source's statistics have shown a reader within `reader_lag`, and the
+  // destination's had not.
+  std::optional<QueueName> recently_read() const;
 
  private:
   struct Counters {
@@ -73,7 +74,7 @@ class DropWatch {
   Ledger& ledger_;
   std::map<QueueName, Counters> counters_;
   std::map<std::string, std::chrono::steady_clock::time_point> next_reading_;  // by vhost
-  std::chrono::steady_clock::time_point last_use_;
+  std::map<QueueName, std::chrono::steady_clock::time_point> last_reads_;
   std::set<std::string> amqp10_in_, mqtt_in_;  // as in Clients
 };
 

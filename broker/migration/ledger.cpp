@@ -72,7 +72,8 @@ std::vector<std::string> table_of(const Ledger& all, bool to_rabbitmq) {
         result_of(row));
   }
   if (has_uncounted) lines.emplace_back("+?: RabbitMQ cannot tell how many messages it dropped.");
-  if (empty > 0) lines.push_back(fmt::format("{} queues had no messages to move.", empty));
+  if (empty > 0)
+    lines.push_back(fmt::format("{} had no messages to move.", quantity(empty, "queue")));
   return lines;
 }
 

@@ -115,10 +115,10 @@ class Migration {
       if (auto applied = rounds_.hold_expiry(vhost); !applied) return applied;
       if (held > 0 && !parts_.destination.is_rabbitmq())
         parts_.plan.warn(
-            fmt::format("{} queues with an expiry in vhost '{}' still have consumers at the "
-                        "source. Their limits "
-                        "at the destination are suspended until you run the command again",
-                        held, vhost));
+            fmt::format("the source still has consumers of {} with an expiry in vhost '{}'. The "
+                        "limits of such a queue at the destination are suspended until you run "
+                        "the command again",
+                        quantity(held, "queue"), vhost));
     }
     return parts_.definition_sync.clean_up();
   }
@@ -138,8 +138,12 @@ class Migration {
     if (auto imported = parts_.definition_sync.import_accounts(); !imported) return imported;
     if (auto granted = parts_.definition_sync.grant_access(parts_.plan.to.account.user); !granted)
       return granted;
-    for (const std::string& vhost : parts_.definition_sync.vhosts())
-      if (auto checked = parts_.transfer.check_vhost(vhost); !checked) return checked;
+    for (const std::string& vhost : parts_.definition_sync.vhosts()) {
+      const Outcome<> checked = parts_.transfer.check_vhost(vhost);
+      if (!checked && checked.error().starts_with("the destination, "))
+        return fault("{}. If it has another AMQP address, give that with --to", checked.error());
+      if (!checked) return checked;
+    }
     parts_.transfer.disconnect_idle();
     if (auto planned = plan_streams(); !planned) return planned;
     if (direct_enqueue)
@@ -257,8 +261,8 @@ class Migration {
     for (const std::string& vhost : parts_.definition_sync.vhosts()) {
       const Outcome<std::size_t> copied = parts_.retained.copy(vhost);
       if (copied && *copied > 0)
-        parts_.plan.inform(
-            fmt::format("Copied {} retained MQTT messages in vhost '{}'.", *copied, vhost));
+        parts_.plan.inform(fmt::format("Copied {} in vhost '{}'.",
+                                       quantity(*copied, "retained MQTT message"), vhost));
       if (!copied)
         parts_.report_omission(
             fmt::format("the retained MQTT messages in vhost '{}' were not all copied: {}", vhost,
@@ -306,13 +310,21 @@ class Migration {
         parts_.plan.source, parts_.definition_sync.vhosts(), parts_.handover.own_clients());
     if (!clients) return std::unexpected(clients.error());
     parts_.drops.add_uncounted_clients(*clients);
-    client_names_ = clients->describe(parts_.transfer.source_connections());
-    const std::size_t count = clients->count(parts_.transfer.source_connections());
-    // A reader that connects for a few milliseconds shows only in the statistics.
-    if (count > 0 || plan_.reconnect_grace.count() == 0 ||
-        Clock::now() > parts_.drops.last_use() + reader_lag)
+    const std::size_t own = parts_.transfer.source_connections();
+    if (const std::size_t count = clients->count(own); count > 0) {
+      awaited_ = fmt::format("Connections at the source: {}. Waiting for {}.", count,
+                             clients->describe(own));
       return count;
-    client_names_ = "a reader that connects only briefly";
+    }
+    awaited_.clear();
+    // A reader that connects for a few milliseconds shows only in the statistics.
+    const std::optional<QueueName> read = parts_.drops.recently_read();
+    if (!read || plan_.reconnect_grace.count() == 0) return 0;
+    awaited_ = fmt::format(
+        "The source lists no client, but its statistics show a recent read of queue '{}' in vhost "
+        "'{}'. Waiting until they show none for {} s. If an application connects only briefly to "
+        "read it, point that at the destination.",
+        read->second, read->first, reader_lag.count());
     return 1;
   }
 
@@ -338,7 +350,7 @@ class Migration {
       // An idle worker that has lost its connections would hide a client. So would a forwarder
       // that is still connecting, and one count of 0 is therefore not enough.
       if (reported.empty()) transfer.disconnect_idle();
-      const bool is_exact = client_names_.empty();
+      const bool is_exact = awaited_.empty();
       const std::uint64_t moved = forwarded();
       transfer.run_for(round_pause);
       const Outcome<std::size_t> clients = count_clients();
@@ -351,10 +363,8 @@ class Migration {
         transfer.set_has_applications(false);
       }
       if (*clients > 0 || (has_moved && Clock::now() < not_before)) transfer.start_forwarders();
-      const std::string line =
-          fmt::format("Connections at the source: {}. Waiting for {}.", *clients, client_names_);
-      if (*clients > 0 && line != reported) parts_.plan.inform(line);
-      reported = *clients > 0 ? line : "";
+      if (*clients > 0 && awaited_ != reported) parts_.plan.inform(awaited_);
+      reported = awaited_;
       if (Clock::now() - loaded > reload_interval) {
         if (auto done = definitions_.reload(); !done) return done;
         if (auto done = parts_.handover.poll(); !done) return done;
@@ -388,9 +398,9 @@ class Migration {
     const std::uint64_t waiting = waiting_messages();
     if (waiting > 0)
       parts_.plan.inform(
-          fmt::format("{} messages stay at the source until their consumers have switched, so "
-                      "switch those first.",
-                      waiting));
+          fmt::format("{} at the source until the consumers have switched, so switch those first. "
+                      "A queue without consumers moves once the source has no clients.",
+                      quantity(waiting, "message stays", "messages stay")));
     parts_.plan.inform(
         has_caught_up_ && !parts_.has_omissions()
             ? "The destination has caught up. Point the clients at the destination now."
@@ -447,7 +457,7 @@ class Migration {
   SourceDefinitions definitions_{parts_};
   Rounds rounds_{parts_, definitions_};
   std::vector<Unreadable> unreadable_;
-  std::string client_names_;  // at the last count; empty if that was 0
+  std::string awaited_;  // describes the clients of the last count; empty if that was 0
   bool has_caught_up_ = false;
 };
 

@@ -33,8 +33,9 @@ Outcome<std::string> count_nacks_in(const Api& destination,
   }
   return fmt::format(
       "As at the source, basic.nack counts towards delivery limits: the global parameter '{}' is "
-      "set.",
-      counts_nacks_parameter(vhosts.size() == 1 ? vhosts.front() : "VHOST"));
+      "set{}.",
+      counts_nacks_parameter(vhosts.front()),
+      vhosts.size() == 1 ? "" : ", and likewise for " + quantity(vhosts.size() - 1, "other vhost"));
 }
 
 }  // namespace warren::migration

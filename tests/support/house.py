@@ -20,7 +20,7 @@ from warren_cluster import CTL, wait_until
 KINDS = ("classic", "quorum", "stream")
 TURN = "Point the clients at the destination now"
 Delivery = collections.namedtuple("Delivery", "method properties body")
-NEW_TIMES, NEW_EXCHANGE = "records have the time of their copy", "messages now show the exchange"
+NEW_TIMES, NEW_EXCHANGE = "the time of the copy", "is in the header x-original-exchange"
 
 
 def check_degraded(output: str, *allowed: str) -> None:

@@ -78,20 +78,44 @@ Outcome<Reply> ask_interruptibly(const Target& target, Call call, std::chrono::s
   return reply.get();
 }
 
+// How errors name a broker's HTTP API, and what they advise if it cannot be reached.
+struct ApiTexts {
+  const char *name, *remedy, *tls_remedy;
+};
+constexpr ApiTexts source_texts{
+    "the source's HTTP API",
+    "Check that the source is running, and give the address of that API with --http",
+    "Check its port in --http, and the parameter cacertfile in the source's URI"};
+constexpr ApiTexts destination_texts{
+    "the destination's HTTP API",
+    "Check that the destination is running, and give the address of that API with --node",
+    "Check its port in --node, and --cacertfile, --server-name and --certfile"};
+
+// A broker has an overview, unless it refuses the login or is failing.
+bool is_from_another_service(const std::string& path, const Reply& reply) {
+  return path == "/api/overview" && reply.status != 401 && reply.status < 500 &&
+         (reply.status == 404 || !reply.body.is_object());
+}
+
 // `prefix` is the part of the path before /api/, and may be empty.
-migration::Api api_at(const std::string& whose, const Target& place,
-                      const std::string& prefix = "") {
+migration::Api api_at(const ApiTexts& texts, const Target& place, const std::string& prefix = "") {
   return {
-      fmt::format("the {}'s HTTP API", whose),
+      texts.name,
       {place.user, place.password},
-      [place, prefix](const amqp_client::Account& account,
-                      const migration::Api::Request& request) -> Outcome<migration::Api::Response> {
+      [texts, place, prefix](
+          const amqp_client::Account& account,
+          const migration::Api::Request& request) -> Outcome<migration::Api::Response> {
         Target target = place;
         target.user = account.user;
         target.password = account.password;
         auto reply = ask_interruptibly(
             target, {request.method, prefix + request.path, request.body}, request.timeout);
-        if (!reply) return std::unexpected(reply.error());
+        if (!reply)
+          return shovel::fault("{}. {}", reply.error(),
+                               reply.error().contains(": TLS") ? texts.tls_remedy : texts.remedy);
+        if (is_from_another_service(request.path, *reply))
+          return shovel::fault("{}{}{} returns status {} and no broker's overview. {}",
+                               target.text(), prefix, request.path, reply->status, texts.remedy);
         return migration::Api::Response{reply->status, std::move(reply->body),
                                         std::move(reply->warnings), std::move(reply->bytes)};
       }};
@@ -225,8 +249,8 @@ Outcome<migration::Plan> plan_of(const Options& options, std::chrono::seconds gr
   const Target source = source_api(*from, *http, options.value("--http").has_value());
   return migration::Plan{.from = *from,
                          .to = *to,
-                         .source = api_at("source", source, prefix_of(*http)),
-                         .destination = api_at("destination", destination),
+                         .source = api_at(source_texts, source, prefix_of(*http)),
+                         .destination = api_at(destination_texts, destination),
                          .window = static_cast<std::uint16_t>(window),
                          .reading = *reading,
                          .mqtt = *mqtt,
@@ -275,12 +299,13 @@ int move_from(const Options& options) {
   const std::chrono::seconds grace(grace_s);
   if (options.argument(0).starts_with("kafka"))
     return run_migration(options,
-                         kafka_plan_of(options, api_at("destination", options.target), grace),
+                         kafka_plan_of(options, api_at(destination_texts, options.target), grace),
                          migration::migrate_kafka, Bar("offsets"));
   if (options.value("--topics")) return report_usage("--topics needs a kafka:// source");
   if (options.has("--allow-loss")) return report_usage("--allow-loss needs a kafka:// source");
-  if (options.value("--vhost"))
-    return report_usage("--vhost needs a kafka:// source: end the URI in /VHOST instead");
+  if (const auto vhost = options.value("--vhost"))
+    return report_usage(
+        fmt::format("--vhost needs a kafka:// source: end the URI in /{} instead", escape(*vhost)));
   return run_migration(options, plan_of(options, grace), migration::migrate, Bar("messages"));
 }
 

@@ -98,7 +98,7 @@ std::string shovel_obstacle(const HandoverContext& context, const ShovelListings
     if (!end->obstacle.empty()) return end->obstacle;
   if (may_use_alias(context, listings, one))
     return "a shovel of this name is a client of the source, so one of its URIs may be another "
-           "name for the source. Move it yourself, with amqp:///VHOST in place of such a URI";
+           "name for the source. Move it yourself, and omit the login, host and port of such a URI";
   if (const json::value& offset = member(member(value, "src-consumer-args"), "x-stream-offset");
       !offset.is_null() && offset != "next" && offset != "last")
     return "a successor would read its stream again from its x-stream-offset. Move it yourself, "

@@ -31,8 +31,8 @@ std::vector<std::string> shortages_of(const KafkaPlan& plan, const json::value& 
                                       NeededRoom needed) {
   std::vector<std::string> shortages;
   if (const auto free = count_at(status, "free_queues"); free && needed.queues > *free)
-    shortages.push_back(fmt::format("The partitions need {} queues, but max-queues leaves {}.",
-                                    needed.queues, *free));
+    shortages.push_back(fmt::format("The partitions need {}, but max-queues leaves {}.",
+                                    quantity(needed.queues, "queue"), *free));
   const json::value limits = plan.destination.get("warren/storage-limits").value_or(nullptr);
   for (const json::value& row : items_of(limits)) {
     const std::uint64_t limit = count_at(row, "max_stored_bytes").value_or(UINT64_MAX);
@@ -162,8 +162,9 @@ Outcome<bool> show_kafka_plan(const KafkaPlan& plan, KafkaClient& client, TopicC
       offsets += offsets_of(partition);
       bytes += inventory->bytes[topic.name][partition.index];
     }
-    plan.inform(fmt::format("  Topic '{}': {} partitions, {} offsets, {}{} bytes{}", topic.name,
-                            partitions, offsets, topic.settings.is_tiered ? "about " : "",
+    plan.inform(fmt::format("  Topic '{}': {}, {}, {}{} bytes{}", topic.name,
+                            quantity(partitions, "partition"), quantity(offsets, "offset"),
+                            topic.settings.is_tiered ? "about " : "",
                             inventory->is_complete ? std::to_string(bytes) : "?",
                             definition.is_resumed ? " (resumed)" : ""));
     if (definition.is_resumed) bytes -= std::min(bytes, bytes_already_copied(plan, topic));
@@ -172,7 +173,8 @@ Outcome<bool> show_kafka_plan(const KafkaPlan& plan, KafkaClient& client, TopicC
   }
   for (const auto& [name, group] : groups)
     if (!group.offsets.empty())
-      plan.inform(fmt::format("  Group '{}': offsets in {} topics", name, group.offsets.size()));
+      plan.inform(fmt::format("  Group '{}': offsets in {}", name,
+                              quantity(group.offsets.size(), "topic")));
   show_omissions(plan, *inventory);
   show_transactional_ids(plan, client);
 

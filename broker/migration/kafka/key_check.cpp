@@ -161,11 +161,11 @@ Outcome<> compare_keys(PartitionReader& source, const KafkaPlan& plan, TopicCopy
   topic.failure =
       topic.has_outlived_tombstones()
           ? fmt::format(
-                "Kafka has removed {} keys of partition {} while the copy was behind for longer "
-                "than delete.retention.ms, or has lost or replaced their records",
-                *count, partition.index)
-          : fmt::format("Kafka has lost or replaced the copied records of {} keys of partition {}",
-                        *count, partition.index);
+                "Kafka has removed {} of partition {} while the copy was behind for longer "
+                "than delete.retention.ms, or has lost or replaced the records",
+                quantity(*count, "key"), partition.index)
+          : fmt::format("Kafka has lost or replaced the copied records of {} of partition {}",
+                        quantity(*count, "key"), partition.index);
   topic.failure += ". Delete the topic at the destination";
   return {};
 }

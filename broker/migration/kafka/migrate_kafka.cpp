@@ -381,12 +381,12 @@ class KafkaMigration {
       plan_.inform(
           "This was not the cutover. To copy the groups' offsets and to admit producers, run the "
           "command again without --no-wait.");
+    const auto groups =
+        std::ranges::count_if(groups_, [](const auto& one) { return !one.second.is_share_group; });
     if (findings_.problems().empty() && plan_.waits)
-      plan_.inform(fmt::format(
-          "Done: {} topics and the offsets of {} groups are copied. Start the clients on Warren.",
-          topics_.size(), std::ranges::count_if(groups_, [](const auto& one) {
-            return !one.second.is_share_group;
-          })));
+      plan_.inform(
+          fmt::format("Done: {} and the offsets of {} are copied. Start the clients on Warren.",
+                      quantity(topics_.size(), "topic"), quantity(groups, "group")));
     if (!findings_.problems().empty())
       plan_.inform("The migration is incomplete. Remove these causes, and run the command again:");
     for (const std::string& problem : findings_.problems())

@@ -29,9 +29,8 @@ std::optional<std::string> delayed_will_loss(const Plan& plan, const BrokerInven
       items_of(*sessions), [](const json::value& row) { return flag_at(row, "has_will"); });
   if (count == 0) return std::nullopt;
   return fmt::format(
-      "{} delayed MQTT wills in vhost '{}' stay at the source. Run the command again when it has "
-      "published them",
-      count, vhost);
+      "the source keeps {} in vhost '{}'. Run the command again when it has published all",
+      quantity(count, "delayed MQTT will"), vhost);
 }
 
 }  // namespace warren::migration

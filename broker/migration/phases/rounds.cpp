@@ -171,7 +171,11 @@ Outcome<RoundResult> Rounds::run(Verify goal, const Discrepancies* only) {
     all.left += found->left;
     all.discrepancies.merge(found->discrepancies);
     for (const std::string& failure : found->failures)
-      parts_.report_omission(failure + "; its messages stay at the source");
+      parts_.report_omission(fmt::format(
+          "{}; its messages stay at the source{}", failure,
+          failure.contains("refused for user")
+              ? ". Give that user the permissions configure and read, and run the command again"
+              : ""));
   }
   return all;
 }

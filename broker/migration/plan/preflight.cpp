@@ -10,6 +10,7 @@
 #include <thread>
 #include <utility>
 
+#include "broker/inspect/command_text.h"
 #include "broker/migration/definition_sync.h"
 #include "broker/migration/handover/broker_probe.h"
 #include "broker/migration/handover/handover.h"
@@ -30,11 +31,19 @@ constexpr std::size_t max_named_limits = 20;
 // RabbitMQ lists the sizes of its queues this much later.
 constexpr std::chrono::seconds statistics_lag{6};
 
-Outcome<> check_source_login(Uri uri, const std::string& vhost) {
+Outcome<> check_source_login(Uri uri, const std::string& vhost, bool is_rabbitmq) {
   uri.vhost = vhost;
   const Outcome<ProbedQueue> answer = probe_broker(uri, "", std::chrono::minutes(1));
-  if (!answer) return fault("the source, {}", answer.error());
-  return {};
+  if (answer) return {};
+  const std::string& error = answer.error();
+  // A connection limit and a stopped vhost give the same text, followed by their cause.
+  if (error.ends_with(fmt::format("refused for user '{}'", uri.account.user)))
+    return fault("the source, {}. Run this there: {} set_permissions {} {} '.*' '.*' '.*'", error,
+                 is_rabbitmq ? "rabbitmqctl" : "warrenctl", inspect::vhost_option(vhost),
+                 inspect::shell_word(uri.account.user));
+  return fault(
+      "the source, {}{}", error,
+      error.contains("NOT_ALLOWED") ? "" : ". Check the AMQP port and the login in its URI");
 }
 
 json::array in_vhost(const json::array& entries, const std::string& vhost) {
@@ -86,7 +95,8 @@ class PreflightCheck {
 
   Outcome<Preflight> run(SavedMessages& saved) {
     if (vhosts_.empty())
-      return fault("the source has no vhost '{}'", plan_.from.vhost.value_or("/"));
+      return fault("the source has no vhost '{}': correct the end of its URI",
+                   plan_.from.vhost.value_or("/"));
     read_destination_limits();
     for (const std::string& vhost : vhosts_) {
       Outcome<> done = saved.load(vhost);
@@ -94,7 +104,8 @@ class PreflightCheck {
       if (!done) return std::unexpected(done.error());
     }
     if (empty_vhosts_ > 0)
-      result_.contents.push_back(fmt::format("{} vhosts that list no messages.", empty_vhosts_));
+      result_.contents.push_back(fmt::format(
+          "{} no messages.", quantity(empty_vhosts_, "vhost that lists", "vhosts that list")));
     check_disks();
     check_saved(saved);
     describe_effects();
@@ -134,7 +145,8 @@ class PreflightCheck {
     const json::value source_limits = vhost_limits_in(moving_, vhost);
     // An interrupted handover may have left this limit, and the migration then restores it.
     if (count_at(source_limits, "max-connections") != 0u)
-      if (auto allowed = check_source_login(plan_.from, vhost); !allowed) return allowed;
+      if (auto allowed = check_source_login(plan_.from, vhost, source_.is_rabbitmq()); !allowed)
+        return allowed;
     const Outcome<json::value> rows = list_queues(plan_.source, vhost);
     if (!rows) return without_value(rows);
     auto counted = count_messages(plan_.source, vhost);
@@ -166,8 +178,9 @@ class PreflightCheck {
     empty_vhosts_ += messages == 0;
     if (messages > 0)
       result_.contents.push_back(fmt::format(
-          "Vhost '{}': {} queues and streams with about {} messages, {} bytes.{}", vhost, queues,
-          messages, bytes,
+          "Vhost '{}': {} with about {}, {} bytes.{}", vhost,
+          quantity(queues, "queue or stream", "queues and streams"), quantity(messages, "message"),
+          bytes,
           unmeasured == 0 ? ""
                           : fmt::format(" The source lists no size for {} of them.", unmeasured)));
     check_storage(vhost, bytes);
@@ -257,8 +270,8 @@ class PreflightCheck {
         added + in_vhost(items_of(member(destination_.definitions, "queues")), vhost).size();
     if (needed > *limit)
       result_.problems.push_back(
-          fmt::format("Vhost '{}' needs {} queues, but its max-queues at the destination is {}.",
-                      vhost, needed, *limit));
+          fmt::format("Vhost '{}' needs {}, but its max-queues at the destination is {}.", vhost,
+                      quantity(needed, "queue"), *limit));
   }
 
   void check_disks() {
@@ -283,8 +296,9 @@ class PreflightCheck {
 
   void check_saved(const SavedMessages& saved) {
     if (saved.count() > 0)
-      result_.contents.push_back(fmt::format("First, {} messages that are saved in {}.",
-                                             saved.count(), plan_.save_to.path));
+      result_.contents.push_back(fmt::format(
+          "First, {} saved in {}.", quantity(saved.count(), "message that is", "messages that are"),
+          plan_.save_to.path));
     const SavedMarkers markers(plan_, source_, destination_, saved);
     for (const std::string& vhost : vhosts_)
       for (const std::string& text : markers.missing(vhost))

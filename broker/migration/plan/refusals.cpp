@@ -122,9 +122,10 @@ std::vector<Unreadable> unreadable_messages(const Api& api, const BrokerInventor
     // Each node keeps and counts only the messages that were published to it.
     if (const auto count = count_at(details, "messages_delayed"); count != 0u)
       all.push_back({fmt::format(
-          "the {} holds {} delayed messages, which cannot be read. Keep the source, and run the "
-          "command again when they are due",
-          title_of("exchanges", row), count ? fmt::to_string(*count) : "an unknown number of")});
+          "the {} holds {}, which cannot be read. Keep the source, and run the "
+          "command again when all are due",
+          title_of("exchanges", row),
+          count ? quantity(*count, "delayed message") : "an unknown number of delayed messages")});
     else if (items_of(api.get("nodes?columns=name").value_or(nullptr)).size() != 1)
       all.push_back({fmt::format("the {} may hold delayed messages on the source's other nodes. "
                                  "Check its messages_delayed in the HTTP API of each",

@@ -188,9 +188,10 @@ void RoundPlanner::plan_task(const Queue& queue, const QueueStatus& status, Veri
         queue, {"it cannot be counted: the source's HTTP API lists no message count for it"});
   if (queue.listed_messages > 0u)
     return state_.add_discrepancy(
-        queue, {fmt::format("the source lists {} messages that are not ready. They may "
-                            "be unacknowledged or delayed, or the queue has no leader",
-                            *queue.listed_messages)});
+        queue,
+        {fmt::format("the source lists {} not ready. Such a message may "
+                     "be unacknowledged or delayed, or the queue has no leader",
+                     quantity(*queue.listed_messages, "message that is", "messages that are"))});
   if (!state_.options.from_rabbitmq || !queue.quorum) return;
   if (queue.in_minority)
     return state_.add_discrepancy(

@@ -106,8 +106,9 @@ asio::awaitable<Outcome<bool>> TaskRunner::stand(Worker& worker, Queue queue, Ro
   row.has_other_exits = true;
   row.on_transfer(settled, arrived, redelivered);
   if (queue.auto_delete && row.confirmed + row.saved < settled + arrived)
-    co_return fault("{} may have been deleted at the source with {} messages that had not moved",
-                    name_of(queue), settled + arrived - row.confirmed - row.saved);
+    co_return fault("{} may have been deleted at the source with {} that had not moved",
+                    name_of(queue),
+                    quantity(settled + arrived - row.confirmed - row.saved, "message"));
   if (!result && !is_connected(worker.engine))
     co_return fault("{}: {}", name_of(queue), result.error());
   co_return result == TransferResult::done;

@@ -89,9 +89,9 @@ void TransferState::add_discrepancy(const Queue& queue, Discrepancy found) {
 
 void TransferState::add_left_behind(const Queue& queue, std::uint64_t messages,
                                     const Discrepancy& cause) {
-  add_discrepancy(queue,
-                  {fmt::format("{} messages did not move, because {}", messages, cause.reason),
-                   cause.is_final});
+  add_discrepancy(queue, {fmt::format("{} did not move, because {}", quantity(messages, "message"),
+                                      cause.reason),
+                          cause.is_final});
 }
 
 void TransferState::add_unreadable_stream(const Queue& stream) {

@@ -143,7 +143,7 @@ def move(state: State, _: list[Node], pool: BrokerPool) -> Broker:
     output = target.ctl("move_from", f"amqp://guest:guest@127.0.0.1:{state.broker.port}",
                         "--grace", 0, "--retained-topics", topics, "--allow-degraded")
     # RabbitMQ has no stream plugin, and the clients that built the state have stopped.
-    check_degraded(output, NEW_TIMES, "have moved without its reader")
+    check_degraded(output, NEW_TIMES, "moved without its reader")
     return target
 
 

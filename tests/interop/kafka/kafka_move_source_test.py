@@ -186,4 +186,4 @@ def test_a_dry_run_shows_its_plan_without_the_groups(old: Side, new: Side) -> No
     old.api.do("DELETE", f"queues/{old.vhost}/{name}-0")
     output = move(old, new, "--dry-run", "--topics", "^t$", "--timeout", "1", status=INCOMPLETE)
     assert "The plan lacks the groups" in output
-    assert "Topic 't': 1 partitions" in output
+    assert "Topic 't': 1 partition," in output

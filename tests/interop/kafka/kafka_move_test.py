@@ -260,7 +260,7 @@ def test_a_tombstone_that_was_missed_is_reported(old: Side, new: Side) -> None:
         old.client.produce(topic, 0, [Record(b"", b"last")])
     wait_until(lambda: [len(old.contents(topic)[0][2]) for topic in changes] == [2, 3])
     output = move(old, new, status=INCOMPLETE)
-    assert "'deleted' is not migrated: Kafka has removed 1 keys" in output
+    assert "'deleted' is not migrated: Kafka has removed 1 key of" in output
     assert "'replaced' is not migrated" not in output
 
 

@@ -365,7 +365,7 @@ def test_a_migration_tells_aborted_tombstones_from_missed_ones(old, new):
         producer.send("missed", 0, [Record(b"open", b"other")])
         wait_until(lambda: visible_values(old.client, "missed") == [])
         command.process.send_signal(signal.SIGCONT)
-        command.says("'missed' is not migrated: Kafka has removed 1 keys", timing.HANG_S)
+        command.says("'missed' is not migrated: Kafka has removed 1 key of", timing.HANG_S)
     assert "'aborted' is not migrated" not in command.output
 
 

@@ -242,7 +242,7 @@ def test_a_failed_save_holds_up_no_other_queue(places: Places, tmp_path: pathlib
             wait_until(lambda: new.count("other") == 1, what="the other queue's message")
             mover.process.terminate()
             folder.unlink()
-            assert mover.end() == 65 and "1 messages are saved" in mover.output, mover.output
+            assert mover.end() == 65 and "1 message is saved" in mover.output, mover.output
 
 
 @pytest.mark.slow

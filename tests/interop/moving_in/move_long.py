@@ -158,4 +158,4 @@ def test_delayed_messages_that_stay_behind_are_named(places: Places) -> None:
             channel.queue_bind("q", "later")
             channel.basic_publish("later", "", b"m",
                                   pika.BasicProperties(headers={"x-delay": 3_600_000}))
-        assert "1 messages that are not ready" in move((old, places[1]), 65)
+        assert "1 message that is not ready" in move((old, places[1]), 65)

@@ -219,7 +219,7 @@ def test_a_second_read_never_exceeds_a_delivery_limit(places: Places) -> None:
             channel.basic_nack(wait_until(lambda: channel.basic_get("poison")[0]).delivery_tag)
     said = move(old, new, status=65)
     assert "'strict'" in said and "--read-as" in said and old.count("strict") == 2
-    assert "1 messages had reached the delivery limit" in said
+    assert "1 message had reached the delivery limit" in said
     assert [(one.body, one.method.redelivered) for one in new.read("poison", b"end")] == [
         (b"first", True), (b"end", False)]
     move(old, new, "--read-as", "amqp091")
@@ -308,7 +308,7 @@ def test_a_transient_message_that_is_read_once_is_reported(places: Places) -> No
         channel.queue_declare("q", durable=True, auto_delete=True)
         message = proton.Message(b"m", subject="hidden", inferred=True)
         assert peer.sender("/queues/q").publish(bytes(message.encode())).kind == "accepted"
-    assert "1 messages of this auto-delete queue" in move(old, new, status=65)
+    assert "1 message of this auto-delete queue" in move(old, new, status=65)
 
 
 def received(place: Place, client_id: str, version: int, count: int) -> list[Any]:
@@ -494,7 +494,7 @@ def test_delayed_wills_of_warren_are_a_degraded_result(places: Places) -> None:
         pass
     offline = f"warren/mqtt-sessions/{warren.vhost}?state=offline&columns=has_will"
     wait_until(lambda: warren.api.get(offline) == [{"has_will": True}], what="the delayed will")
-    warning = f"1 delayed MQTT wills in vhost '{warren.vhost}' stay at the source"
+    warning = f"the source keeps 1 delayed MQTT will in vhost '{warren.vhost}'"
     assert warning in move(warren, rabbit, status=65)
     assert warning in move(warren, rabbit, "--dry-run", status=65)
     with Mover(warren, rabbit, "--grace", "0", "--allow-degraded") as mover:

@@ -174,7 +174,7 @@ def test_a_degraded_result_needs_consent(places):
             channel.basic_publish("", "brief", b"m", pika.BasicProperties(delivery_mode=2))
         said = move(places, status, *options)
         assert "The retention of stream 's'" in said and "has removed the records before" in said
-        assert ("50 records have the time of their copy" in said) == (status == 65)
+        assert ("50 records have the time of the copy" in said) == (status == 65)
         assert row_of(said, old, "brief") == "1 1 0 0 0 moved, 1 read only once"
 
 
@@ -187,12 +187,12 @@ def test_new_times_and_another_exchange_need_consent(places):
             channel.queue_bind("q", "amq.fanout")
             channel.basic_publish("amq.fanout", "", b"m")
         with rabbit.channel():
-            assert "1 messages now show the exchange" in move((warren, rabbit), status, *options)
+            assert "1 message now shows the exchange" in move((warren, rabbit), status, *options)
     for status, options in ((65, []), (0, ["--allow-degraded"])):
         fill(warren, "s", 1, {"x-queue-type": "stream"})
         move((warren, rabbit), status, "--dry-run", *options)
         said = move((warren, rabbit), status, *options)
-        assert "1 records have the time of their copy" in said and "without nested headers" in said
+        assert "1 record has the time of the copy" in said and "without nested headers" in said
 
 
 @pytest.mark.slow

@@ -130,7 +130,7 @@ def test_headers_that_fill_a_frame(places: Places, kind: str) -> None:
         channel.basic_publish("amq.direct", "key", b"end")
     with Mover(old, new, "--no-wait") as mover:
         assert mover.end() == 65, mover.output
-    assert "1 messages show the default exchange" in mover.output
+    assert "1 message shows the default exchange" in mover.output
     got = new.read("q", b"end")
     assert [(one.method.routing_key, one.body) for one in got] == [
         ("q", b"0"), ("q", b"large"), ("key", b"end")]

@@ -137,7 +137,7 @@ def test_a_stream_arrives_as_it_is_with_its_tracking(places: Places) -> None:
         assert "Warning" not in said and f"Done: {count} messages" in said
     chunks = old.chunks(b"end")
     assert [chunk.first_offset for chunk in chunks] == [0, 3, 5, 7, 8, 9]
-    assert as_stored(new.chunks(b"end")) == as_stored(chunks)
+    assert as_stored(new.chunks(b"end")) == as_stored(chunks) and new.count("s") == 9
     assert new.tracking() == {"offsets": {"billing": 0, "audit": 4}, "writers": {"shop": 2**63 + 6}}
     assert new.chunks(b"end", Timestamp(chunks[2].timestamp))[0].first_offset == 5
     assert [chunk.bodies for chunk in new.chunks(b"red", **{"filter.0": "red"})] == [[b"red"]]
@@ -265,7 +265,7 @@ def test_a_warren_keeps_everything_of_another(places: Places) -> None:
         assert (new.tracking(), new.api.get(offsets)) == (old.tracking(), old.api.get(offsets))
         assert [one.bodies for one in new.chunks(b"last", **{"filter.0": "blue"})] == [[b"last"]]
         new.publish(b"more")
-        assert "Done: 1 messages" in move(new, old)
+        assert "Done: 1 message has" in move(new, old)
         assert old.records(b"more") == new.records(b"more")
 
 

@@ -11,6 +11,7 @@ from typing import Any
 import pika
 import pytest
 from house import NEW_TIMES, TURN, Mover, Place, check_degraded, there_and_back
+from move_source_test import fill, proxy
 from move_source_test import places as places
 from one_node import Node
 from port_blocks import module_ports
@@ -302,3 +303,35 @@ def test_a_wrong_source_is_refused_with_the_reason(node: Node) -> None:
         with Mover(source, here, "--dry-run") as mover:
             assert mover.end() == 69 and reason in mover.output, mover.output
         assert "resume" not in mover.output
+
+
+def test_a_wrong_address_is_reported_with_its_option(places: Places) -> None:
+    old, new = places
+    unused = PORT + 9
+    with proxy(old, prefix="/elsewhere") as other_service:
+        for source, destination, options, port, remedy in (
+                *((dataclasses.replace(old, http=port), new, [], port, "with --http")
+                  for port in (unused, old.amqp, other_service)),
+                (dataclasses.replace(old, amqp=unused), new, [], unused, "the AMQP port"),
+                (old, dataclasses.replace(new, http=unused), [], unused, "with --node"),
+                (old, new, ["--to", f"amqp://127.0.0.1:{unused}"], unused, "with --to")):
+            with Mover(source, destination, *options) as mover:
+                assert mover.end() == 69, mover.output
+            assert f"127.0.0.1:{port}" in mover.output and remedy in mover.output, mover.output
+
+
+def test_a_missing_permission_is_reported_with_its_remedy(places: Places) -> None:
+    old, new = places
+    fill(old, "q", 1)
+    path = f"permissions/{old.vhost}/guest"
+    old.api.do("DELETE", path)
+    with Mover(old, new, "--dry-run") as mover:
+        assert mover.end() == 69, mover.output
+    assert f"rabbitmqctl set_permissions -p {old.vhost} guest '.*' '.*' '.*'\n" in mover.output
+    for permission in ("", ".*"):
+        old.api.do("PUT", path, {"configure": permission, "write": "", "read": ""})
+        with Mover(old, new, "--no-wait") as mover:
+            assert mover.end() == 65, mover.output
+        assert "the permissions configure and read" in mover.output, mover.output
+    old.api.do("PUT", path, {"configure": ".*", "write": "", "read": ".*"})
+    assert "Done: 1 message has moved." in move(old, new)

@@ -196,6 +196,8 @@ def test_a_client_that_connects_only_briefly_is_waited_for(places):
     with Mover(old, new, "--grace", "60") as mover:
         wait_until(lambda: poll() or "connects only briefly" in mover.output, interval=0.5)
         assert new.count("q") == 0
+    assert f"read of queue 'q' in vhost '{old.vhost}'" in mover.output
+    assert "point that at the destination" in mover.output
 
 
 def test_a_client_that_replaces_another_is_named(places):
@@ -246,7 +248,7 @@ def test_a_brief_client_of_amqp10_ends_the_single_reads(places):
             assert connection.create_receiver("/queues/q").receive(60).subject == "second"
         client.connection.close()
         mover.end()
-    assert "1 messages were forwarded over AMQP 0-9-1 alone" in mover.output
+    assert "1 message was forwarded over AMQP 0-9-1 alone" in mover.output
 
 
 def test_the_window_follows_the_size_of_the_messages(places):

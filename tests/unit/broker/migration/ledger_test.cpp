@@ -27,7 +27,7 @@ TEST(Ledger, TheTableOmitsOnlyEmptyQueuesThatAddUp) {
   ASSERT_EQ(lines.size(), 4u);
   EXPECT_TRUE(lines[1].ends_with(" 7  moved"));
   EXPECT_TRUE(lines[2].ends_with("incomplete"));
-  EXPECT_EQ(lines[3], "1 queues had no messages to move.");
+  EXPECT_EQ(lines[3], "1 queue had no messages to move.");
 }
 
 TEST(Ledger, NewMessagesDoNotMakeUpForRequeuedOnes) {
