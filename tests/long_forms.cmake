@@ -31,7 +31,7 @@ warren_test(applications_three_nodes ${applications} ordinary killed --seeds 13.
 warren_test(applications_frameworks ${applications} frameworks known --seeds 1..3
   SHARDS applications)
 warren_test(applications_faulty_release ${applications} known --faulty-release
-  ENV WARREN_TEST_RELEASED_LEVEL=5 SHARDS applications)
+  RELEASED SHARDS applications)
 warren_test(applications_unseen ${applications} unseen --seeds 1..2 SHARDS applications)
 warren_test(applications_auto_delete ${applications} auto_delete SHARDS applications)
 warren_test(applications_tight ${applications} tight --seeds 1..4 --at-once 1 SHARDS applications)

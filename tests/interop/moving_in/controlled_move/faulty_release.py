@@ -23,8 +23,7 @@ def warrenctl() -> pathlib.Path:
         released.run("tar", "-xf", "tar", cwd=source)
         with (source / "broker/quick_build.cmake").open("a") as rules:
             rules.write('list(APPEND unoptimised_sources ".*")\n')
-        released.run("cmake", "--preset", "release", "--log-level=WARNING", "-DWARREN_PGO=off",
-                     cwd=source)
+        released.configure(source)
         jobs = os.environ.get("WARREN_BUILD_JOBS") or len(os.sched_getaffinity(0))
         released.run("ninja", "-C", "build/release", "-j", jobs, "warrenctl", cwd=source)
         (source / "build/release/broker/warrenctl").rename(program)
@@ -33,5 +32,5 @@ def warrenctl() -> pathlib.Path:
 
 def programs() -> tuple[pathlib.Path, pathlib.Path]:
     """Returns the server and `warrenctl`."""
-    assert released.LEVEL == LEVEL, f"set WARREN_TEST_RELEASED_LEVEL={LEVEL}"
+    assert released.LEVEL == LEVEL, f"only the release of level {LEVEL} has these faults"
     return released.server(), warrenctl()
