@@ -67,8 +67,9 @@ class Queues:
         """The work queue's limit, in the form of a policy."""
         one = self.application
         margin_ms = int(one.margin_s * 1000)
-        length = {"max-length": math.ceil(one.margin_s / one.interval_s) * one.burst * 2,
-                  "overflow": one.limit}
+        jobs = math.ceil(one.margin_s / one.interval_s) * one.burst
+        # The command suspects drops once a queue is half full, so one burst must stay below that.
+        length = {"max-length": 2 * jobs + 1, "overflow": one.limit}
         return {scenarios.TTL: {"message-ttl": margin_ms},
                 scenarios.EXPIRES: {"expires": margin_ms},
                 scenarios.DROP_HEAD: length, scenarios.REJECT_PUBLISH: length}.get(one.limit, {})
