@@ -31,7 +31,8 @@ class FakeQueues : public FakeUploads {
   bool no_leader = false;         // for fetches
   bool hold_outcomes = false;     // keep them until release_outcomes()
   int unanswered = 0;  // definitions that fail for want of time, and are made all the same
-  bool stall = false;  // synchronous calls keep their callbacks until unstall()
+  std::map<Ordinal, Ordinal> page_starts;  // by the requested start, as after retention
+  bool stall = false;                      // synchronous calls keep their callbacks until unstall()
 
   // Oldest first; or newest first, as outcomes of several groups may come.
   void release_outcomes(bool backwards = false) {
@@ -125,7 +126,7 @@ class FakeQueues : public FakeUploads {
   Result<queue::BrowsedPage> browsed(QueueId id, Ordinal from) {
     if (no_leader) return fail(ReplyCode::internal_error, "no leader");
     if (!queues_.contains(id)) return fail(ReplyCode::not_found, "gone");
-    return page_of(id, queues_[id], from);
+    return page_of(id, queues_[id], page_starts.contains(from) ? page_starts[from] : from);
   }
   queue::CommandOutcome decide(queue::DropUpload& drop) { return dropped(drop); }
   queue::CommandOutcome decide(queue::Hold& hold) {

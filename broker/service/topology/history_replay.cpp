@@ -22,6 +22,12 @@ Error no_leader() {
           "timed out while copying the exchange's history to the bound queue"};
 }
 
+Error gap_in_replay() {
+  return {ReplyCode::internal_error,
+          "new messages replaced a part of the exchange's history while it was copied to the bound "
+          "queue: unbind, and bind again"};
+}
+
 // A full or deleted queue counts as decided, because it was offered the message.
 bool is_decided(queue::OutcomeCode code) {
   return code == queue::OutcomeCode::ok || code == queue::OutcomeCode::rejected ||
@@ -103,6 +109,7 @@ void HistoryReplay::on_page(Result<queue::BrowsedPage> page) {
     return give();
   }
   if (!end_) end_ = page->end;
+  if (next_ < (page->messages.empty() ? page->next : *page->messages.front().offset)) note_missed();
   next_ = page->next;
   for (queue::Delivery& delivery : page->messages)
     if (*delivery.offset < *end_) page_.push_back(std::move(delivery));
@@ -182,6 +189,7 @@ void HistoryReplay::on_part(const Result<std::optional<Bytes>>& octets) {
   if (!*octets) {
     for (const Target& target : targets_)
       submit(groups_, target.group, queue::DropUpload{{key_.value(), part_tag}, upload()});
+    note_missed();
     next_message();
     return give();
   }
@@ -227,11 +235,16 @@ void HistoryReplay::next_message() {
   octets_ = 0;
 }
 
+// The hold has reached a limit. Before the first message, that only has the effect of a later bind.
+void HistoryReplay::note_missed() {
+  has_gap_ |= given_ > 0;
+}
+
 void HistoryReplay::end_if_decided() {
   if (failed_)
     end(std::unexpected(no_leader()));
   else if (all_given_ && undecided_ == 0)
-    end(given_);
+    end(has_gap_ ? std::unexpected(gap_in_replay()) : Result<std::uint64_t>(given_));
 }
 
 void HistoryReplay::end(Result<std::uint64_t> result) {

@@ -32,7 +32,8 @@ class HistoryReplay final : public GroupSink, public std::enable_shared_from_thi
     std::string vhost, name;
     catalog::DestinationKind kind = catalog::DestinationKind::queue;
   };
-  // Gets the number of replayed messages. Error: 541, some group had no leader in time.
+  // Gets the number of replayed messages. Error: 541, some group had no leader in time, or the
+  // replayed messages have a gap.
   using Done = std::function<void(Result<std::uint64_t>)>;
 
   // Groups and definitions outlive it. `progress` is called for each page.
@@ -58,6 +59,7 @@ class HistoryReplay final : public GroupSink, public std::enable_shared_from_thi
   void on_part(const Result<std::optional<Bytes>>& octets);
   void publish();
   void next_message();
+  void note_missed();
   void end_if_decided();
   void end(Result<std::uint64_t> result);
   queue::UploadId upload() const { return queue::upload_of(key_.value(), upload_); }
@@ -78,7 +80,7 @@ class HistoryReplay final : public GroupSink, public std::enable_shared_from_thi
   std::uint32_t upload_ = 0;  // number
   std::size_t parts_ = 0;     // sent
   std::uint64_t octets_ = 0;  // of those
-  bool all_given_ = false, failed_ = false;
+  bool all_given_ = false, failed_ = false, has_gap_ = false;
   std::size_t undecided_ = 0;
   std::uint64_t given_ = 0;
 };

@@ -167,15 +167,39 @@ TEST_F(History, OfALargeBodyIsGivenWhole) {
   EXPECT_EQ(bodies(client), (Bodies{"0", body_, "end"}));
 }
 
-TEST_F(History, ThatLostALargeBodyMeanwhileGoesOnWithTheNext) {
+TEST_F(History, ThatLostALargeBodyInItsMiddleFailsTheBind) {
   Client client(port());
   open(client, 1);
   client.send_raw(large("h", body_, false));
   client.publish(1, "h", "", "end");
   client.sync(1);
   door_.run([&] { door_.forget_parts(); });
+  client.send(1, bind_method());
+  EXPECT_EQ(client.expect<amqp::ConnectionClose>(0).reply_code, 541);
+  EXPECT_EQ(ready("q"), 2u);
+}
+
+TEST_F(History, ThatLostMessagesBetweenTwoPagesFailsTheBind) {
+  Client client(port());
+  open(client, 5);
+  door_.run([&] { door_.page_starts[Ordinal(2)] = Ordinal(3); });
+  client.send(1, bind_method());
+  EXPECT_EQ(client.expect<amqp::ConnectionClose>(0).reply_code, 541);
+  EXPECT_EQ(ready("q"), 4u);
+}
+
+TEST_F(History, ThatLostOnlyItsStartIsThatOfALaterBind) {
+  Client client(port());
+  open(client, 1);
+  client.send_raw(large("h", body_, false));
+  client.publish(1, "h", "", "end");
+  client.sync(1);
+  door_.run([&] {
+    door_.page_starts[Ordinal(0)] = Ordinal(1);
+    door_.forget_parts();
+  });
   bind(client);
-  EXPECT_EQ(bodies(client), (Bodies{"0", "end"}));
+  EXPECT_EQ(bodies(client), (Bodies{"end"}));
 }
 
 TEST_F(History, IsRoutedByAnExchangeThatIsTheDestination) {
