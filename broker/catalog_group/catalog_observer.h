@@ -8,6 +8,10 @@
 #include "broker/catalog/commands/command.h"
 #include "broker/catalog/snapshot.h"
 
+namespace warren::catalog {
+class Catalog;
+}
+
 namespace warren::catalog_group {
 
 class CatalogObserver {
@@ -20,6 +24,8 @@ class CatalogObserver {
   virtual void on_applied(const catalog::Command& command,
                           std::shared_ptr<const catalog::Snapshot> before,
                           std::shared_ptr<const catalog::Snapshot> after) = 0;
+  // Called after every node's commands, whichever node is observed.
+  virtual void on_any_command(const catalog::Catalog& after) = 0;
 };
 
 }  // namespace warren::catalog_group

@@ -47,6 +47,7 @@ Result<void> CatalogReplica::apply(const raft::Entry& entry) {
   Result<void> applied = state_->apply(index, entry.bytes(), applied_);
   if (applied && command)
     observer_->on_applied(*command, std::move(before), state_->catalog().snapshot());
+  if (applied && observer_ != nullptr) observer_->on_any_command(state_->catalog());
   return applied;
 }
 

@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "broker/catalog/catalog.h"
 #include "broker/catalog/system_exchanges.h"
 #include "broker/json/fields.h"
 #include "broker/node/events/command_events.h"
@@ -95,6 +96,12 @@ void EventExchange::on_applied(const catalog::Command& command,
       publisher_->publish(event_message(event, node_, wall_ms));
     }
   });
+}
+
+// The log's readers compare catalogs. One that the reactors report may cover both the creation and
+// the deletion of an object.
+void EventExchange::on_any_command(const catalog::Catalog& after) {
+  if (is_started_ && log_->is_read()) log_->on_catalog(after.snapshot(), worker_.wall_ms());
 }
 
 void EventExchange::post_within_backlog(std::size_t bytes, runtime::Task task) {

@@ -36,6 +36,7 @@ class EventExchange final : public service::EventSubscriber, public catalog_grou
   NodeId observed_node() const override { return is_enabled() ? status_.self.load() : NodeId(); }
   void on_applied(const catalog::Command& command, std::shared_ptr<const catalog::Snapshot> before,
                   std::shared_ptr<const catalog::Snapshot> after) override;
+  void on_any_command(const catalog::Catalog& after) override;
 
  private:
   struct PendingActions;

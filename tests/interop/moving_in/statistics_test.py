@@ -152,6 +152,21 @@ def test_a_pattern_chooses_events_and_a_duration_ends_them(warren: Broker,
     assert warren.api.ask("GET", "warren/node/events?from=then").status == 400
 
 
+def test_an_exchange_that_is_deleted_at_once_has_events(warren: Broker,
+                                                        tmp_path: pathlib.Path) -> None:
+    """Channels do not wait for each other, so their commands share a commit."""
+    names = {f"brief-{number}" for number in range(20)}
+    with watched(warren, tmp_path / "out") as events, warren.connect() as connection:
+        channels = {name: (connection.channel(), connection.channel()) for name in names}
+        for name, (declaring, deleting) in channels.items():
+            declaring._impl.exchange_declare(name)  # with no-wait
+            deleting._impl.exchange_delete(name)
+        for pair in channels.values():
+            for channel in pair:
+                channel.basic_qos()
+    assert {event["name"] for event in events if event["event"] == "exchange.created"} == names
+
+
 def test_sizes_are_listed_as_rabbitmq_lists_them(warren: Broker, original: Broker) -> None:
     with warren.connect() as connection:
         channel = connection.channel()
