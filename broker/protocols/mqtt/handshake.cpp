@@ -40,7 +40,8 @@ std::string_view listed_version(Version version) {
 Handshake::Handshake(ConnectionContext& context, net::BufferedStream& stream)
     : context_(context),
       stream_(stream),
-      connected_at_ms_(context.client.context().reactor().wall_ms()) {}
+      connected_at_ms_(context.client.context().reactor().wall_ms()),
+      started_at_(context.client.context().reactor().now()) {}
 
 Decoded<void> Handshake::on_connect(const Packet& packet, const net::ConnectionSlot& slot) {
   step_ = Step::authorizing;
@@ -60,7 +61,11 @@ Decoded<void> Handshake::on_connect(const Packet& packet, const net::ConnectionS
 
   pending_ = std::make_unique<Pending>();
   const Milliseconds age = stream_.request_age();  // before the clock, in case the process stalls
-  pending_->session.arrived_at = context_.client.context().reactor().now() - age;
+  const BootTime received_at = context_.client.context().reactor().now() - age;
+  // A WebSocket client sends CONNECT right after the upgrade. The kernel's age may be that of a
+  // later ping or Close frame.
+  pending_->session.arrived_at =
+      stream_.info().websocket ? std::min(started_at_, received_at) : received_at;
   negotiate(*connect);
   if (connect->will)
     if (auto kept = keep_will(*connect->will); !kept) return kept;

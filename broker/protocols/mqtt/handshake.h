@@ -75,6 +75,7 @@ class Handshake {
   std::string properties_;  // of CONNECT, for listings
   std::string_view mechanism_;
   const std::uint64_t connected_at_ms_;
+  const BootTime started_at_;
   std::uint16_t keep_alive_s_ = 0;
   bool clean_start_ = false, has_will_ = false, may_set_expiry_ = true;
   Step step_ = Step::connect;

@@ -2,10 +2,12 @@
 
 import os
 import socket
+import time
 
 import pytest
 import websocket
 from certificates import Authority
+from mqtt_peer import Peer
 from plugin_node import CONNECT, PROXY, PluginNode
 from websocket import ABNF
 
@@ -80,6 +82,29 @@ def test_invalid_text_closes_the_connection_with_1007(node: PluginNode) -> None:
 def test_mqtt_needs_its_subprotocol(node: PluginNode) -> None:
     with pytest.raises(websocket.WebSocketBadStatusException, match="subprotocol mqtt"):
         node.open_websocket("web_mqtt")
+
+
+def test_a_clean_start_counts_from_its_upgrade(node: PluginNode) -> None:
+    """Its last byte is late, like a ping or a Close frame that follows it to a hung node."""
+    def resume() -> bool:
+        device = Peer(node.address("mqtt"))
+        with device.socket:
+            is_present = device.connect("late", clean=False, session_expiry=60).session_present
+            device.subscribe("late")
+            device.disconnect()
+        return is_present
+
+    resume()
+    late = node.open_websocket("web_mqtt", subprotocols=["mqtt"])
+    connect = bytes.fromhex("1010 0004") + b"MQTT\x04\x02\0\0\0\x04late"  # with a clean session
+    late.send_binary(connect[:-1])
+    late.ping()
+    assert late.recv_frame().opcode == ABNF.OPCODE_PONG
+    time.sleep(1)  # exceeds the margin of 250 ms
+    assert resume()
+    late.send_binary(connect[-1:])
+    assert late.recv() == b"\x20\x02\0\x03"  # CONNACK: server unavailable
+    assert resume()
 
 
 @pytest.mark.parametrize(("sent", "answer"), [(b"GET /ws", b""), (b"\x10\0", b"HTTP/1.1 400")])
