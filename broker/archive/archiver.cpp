@@ -215,26 +215,29 @@ void Archiver::Parts::start_archive(const StartOrder& order, const Done<void>& d
 
 void Archiver::Parts::await_last_moment(Milliseconds time_limit, const LastMoment::Ended& done) {
   const Status::State state = status().state;
-  if (state == Status::State::off || state == Status::State::halted) return done(false);
+  if (state == Status::State::off || state == Status::State::halted)
+    return done(LastMoment::Outcome::not_archived);
   const auto waiting = last_moments_.emplace(last_moments_.end());
-  waiting->emplace(around_, time_limit, [this, waiting, done](bool is_archived) {
+  waiting->emplace(around_, time_limit, [this, waiting, done](LastMoment::Outcome outcome) {
     last_moments_.erase(waiting);
-    done(is_archived);
+    done(outcome);
   });
 }
 
 // A broken archive must be stoppable too, so it is stopped whatever the result is.
 void Archiver::Parts::stop_archive(const Done<void>& done) {
-  const auto stop = [this, done](bool is_archived) {
+  const auto stop = [this, done](LastMoment::Outcome outcome) {
     const Status last = status();
+    const char* reason = last.problem.empty() ? "got no last moment in time" : "had a problem";
+    if (outcome == LastMoment::Outcome::lacks_objects) reason = "has missing or damaged objects";
     const auto on_deleted = [=](Result<void> deleted) {
       if (!deleted && deleted.error().code == ReplyCode::not_found)
         deleted.error().text = "the cluster has no archive";
-      if (!deleted || is_archived) return done(std::move(deleted));
+      if (!deleted || outcome == LastMoment::Outcome::archived) return done(std::move(deleted));
       done(bad_order(fmt::format(
           "the archive is stopped, but may lack the latest changes, because it {}. 'warrenctl "
           "verify_archive {}' shows what can be restored",
-          last.problem.empty() ? "got no last moment in time" : "had a problem", last.url)));
+          reason, last.url)));
     };
     define(catalog::DeleteParameter{"", catalog::internal_component, catalog::archive_parameter},
            on_deleted);
@@ -285,7 +288,7 @@ void Archiver::stop_archive(Done<void> done) {
 
 void Archiver::await_last_moment(std::function<void()> done) {
   parts_->inbox().to([this, done = std::move(done)] {
-    parts_->await_last_moment(short_last_moment_limit, [done](bool) { done(); });
+    parts_->await_last_moment(short_last_moment_limit, [done](auto) { done(); });
   })();
 }
 

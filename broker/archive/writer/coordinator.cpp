@@ -61,12 +61,11 @@ void Coordinator::set_setting(const Setting& setting) {
     work_.prune.due_at = std::min<BootTime>(work_.prune.due_at, now() + prune_period(setting_));
 }
 
-// Changes do not count as archived while it is known that they cannot be restored.
 proto::HurryReply Coordinator::hurry() {
   proto::HurryReply reply;
   reply.set_now(stamp());
-  if (progress_ && is_claimed_ && !lacks_objects_ && setting_.unverified_ms == 0)
-    reply.set_archived_until(progress_->summary().unchanged_until());
+  if (progress_ && is_claimed_) reply.set_archived_until(progress_->summary().unchanged_until());
+  reply.set_lacks_objects(lacks_objects_ || setting_.unverified_ms != 0);
   tick();
   return reply;
 }
@@ -139,11 +138,37 @@ void Coordinator::on_loaded(const Result<StartingPoint>& start) {
   if (!start) return on_checked(std::unexpected(start.error()));
   if (start->number > with_.last_number) return on_foreign_record();
   if (progress_) return on_checked({});
-  find_rollback(with_.around, start->record.witnesses(), inbox_,
-                [this, record = start->record](const Result<bool>& is_rolled_back) {
-                  if (!is_rolled_back) return on_checked(std::unexpected(is_rolled_back.error()));
-                  *is_rolled_back ? on_foreign_record() : continue_from(record);
-                });
+  check_witnesses(*start);
+}
+
+void Coordinator::check_witnesses(StartingPoint start) {
+  if (start.witnesses.empty()) {
+    const bool has_announced = start.number >= announcement_number(with_.last_number);
+    return has_announced ? continue_from(std::move(start.record))
+                         : announce(std::move(start.record));
+  }
+  const Witnesses witnesses = std::move(start.witnesses.back());
+  start.witnesses.pop_back();
+  find_rollback(with_.around, witnesses, inbox_, [this, start](const Result<bool>& is_rolled_back) {
+    if (!is_rolled_back) return on_checked(std::unexpected(is_rolled_back.error()));
+    *is_rolled_back ? on_foreign_record() : check_witnesses(start);
+  });
+}
+
+// The records are checked again after this write. Of two clusters that continue from one record at
+// once, at least one thus sees the other's witnesses before it uploads anything.
+void Coordinator::announce(proto::ArchiveRecord record) {
+  record.clear_moments();
+  const auto on_surveyed = [this, record](const Result<Leaders>& leaders) mutable {
+    if (!leaders) return on_checked(std::unexpected(leaders.error()));
+    *record.mutable_witnesses() = cuts_.witnesses();
+    const std::string name =
+        RecordName{announcement_number(with_.last_number), 0, stamp()}.in(name_);
+    bucket_->put(name, Payload(record.SerializeAsString()).seal(name),
+                 [this](const Result<void>& put) { put ? check_claim() : on_checked(put); });
+  };
+  // Only the catalog's voters are needed, so another group without a quorum does not delay this.
+  cuts_.survey(news(), {voter_disks_of(*with_.around.node_status.catalog()).front()}, on_surveyed);
 }
 
 // Unless a successor has written it, that record is from a future that this cluster has lost.
@@ -211,7 +236,7 @@ void Coordinator::survey() {
     }
     note_cut(leaders);
   };
-  cuts_.survey(news(), group_count(*with_.around.node_status.catalog()), on_surveyed);
+  cuts_.survey(news(), voter_disks_of(*with_.around.node_status.catalog()), on_surveyed);
 }
 
 void Coordinator::cut(const Leaders& surveyed) {
@@ -266,7 +291,7 @@ void Coordinator::write_record() {
     work_.recorded_at = now();
     if (work_.prune.due_at == never)
       work_.prune.due_at = now() + std::min(first_prune_delay, prune_period(setting_));
-    cuts_.survey(news(), 0, [](const auto&) {});
+    cuts_.survey(news(), {}, [](const auto&) {});
     advance();
   };
   bucket_->put(name, Payload(record->SerializeAsString()).seal(name), on_written);

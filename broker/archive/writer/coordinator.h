@@ -53,6 +53,8 @@ class Coordinator {
   void check_claim();
   void on_checked(const Result<void>& claimed);
   void on_loaded(const Result<StartingPoint>& start);
+  void check_witnesses(StartingPoint start);
+  void announce(proto::ArchiveRecord record);
   void on_foreign_record();
   void continue_from(proto::ArchiveRecord record);
   void halt();

@@ -31,6 +31,14 @@ Result<Leaders> if_complete(const Leaders& leaders) {
                           missing - leaders.begin()));
 }
 
+bool has_majorities(const std::set<DiskId>& disks, const std::vector<VoterDisks>& groups) {
+  return std::ranges::all_of(groups, [&](const VoterDisks& voters) {
+    const auto found =
+        std::ranges::count_if(voters, [&](DiskId disk) { return disks.contains(disk); });
+    return std::cmp_greater(2 * found, voters.size());
+  });
+}
+
 }  // namespace
 
 struct CutTaker::Round {
@@ -48,25 +56,34 @@ BootTime CutTaker::rest_after(BootTime pause) {
   return std::min<BootTime>(rest_per_pause * pause, longest_rest);
 }
 
-// A node that leads nothing is not waited for.
-void CutTaker::survey(const proto::ArchiveSurveyRequest& request, std::size_t groups,
+// Only a majority of a group's voters can show its rollback, so their answers are awaited too. A
+// group that is being moved can work without that majority, so its absence is no failure.
+void CutTaker::survey(const proto::ArchiveSurveyRequest& request, std::vector<VoterDisks> groups,
                       Done<Leaders> done) {
   struct Survey {
     Leaders leaders;
+    std::vector<VoterDisks> groups;
     std::size_t unanswered;
     Done<Leaders> done;
+    std::set<DiskId> witnesses{};
   };
   const std::vector<NodeId> nodes = wire_.responsive_nodes();
-  const auto survey = std::make_shared<Survey>(Leaders(groups), nodes.size(), std::move(done));
-  if (groups > 0) surveyed_ = request.number();
+  Leaders unknown(groups.size());
+  const auto survey = std::make_shared<Survey>(std::move(unknown), std::move(groups), nodes.size(),
+                                               std::move(done));
   for (const NodeId node : nodes) {
     const auto on_reply = [this, survey, node, number = request.number()](
                               const std::optional<proto::ArchiveSurveyReply>& reply) {
-      if (reply && number > heard_[node].survey) heard_[node] = {number, reply->witness()};
-      if (reply) add_leaders(survey->leaders, node, reply->led());
+      if (reply) {
+        if (number > heard_[node].survey) heard_[node] = {number, reply->witness()};
+        add_leaders(survey->leaders, node, reply->led());
+        survey->witnesses.insert(DiskId(reply->witness().disk()));
+      }
       const Result<Leaders> leaders = if_complete(survey->leaders);
-      if ((--survey->unanswered == 0 || leaders) && survey->done)
-        std::exchange(survey->done, nullptr)(leaders);
+      const bool is_enough = leaders && has_majorities(survey->witnesses, survey->groups);
+      if ((--survey->unanswered > 0 && !is_enough) || !survey->done) return;
+      if (leaders && !leaders->empty()) surveyed_ = number;
+      std::exchange(survey->done, nullptr)(leaders);
     };
     wire_.ask<SurveyQuery>(node, request, survey_time_limit, inbox_.to(on_reply));
   }

@@ -11,6 +11,7 @@
 #include "broker/archive/format/names.h"
 #include "broker/archive/writer/inbox.h"
 #include "broker/archive/writer/queries.h"
+#include "broker/archive/writer/witnesses.h"
 #include "broker/base/done.h"
 #include "broker/peers/wire.h"
 
@@ -33,8 +34,9 @@ class CutTaker {
   CutTaker(const Config& config, runtime::Scheduler& reactor, peers::Wire& wire)
       : config_(config), wire_(wire), hold_limit_(config.shortest_hold), inbox_(reactor) {}
 
-  // Finds the leaders of the first `groups` groups, and pauses nobody.
-  void survey(const proto::ArchiveSurveyRequest& request, std::size_t groups, Done<Leaders> done);
+  // Finds the leaders of the first groups, which have these voters, and pauses nobody.
+  void survey(const proto::ArchiveSurveyRequest& request, std::vector<VoterDisks> groups,
+              Done<Leaders> done);
   // The least time between the starts of two cuts. It keeps the holds to a small share of the
   // time, but is so short that one spoilt cut makes no gap.
   static BootTime rest_after(BootTime pause);
@@ -58,7 +60,7 @@ class CutTaker {
   peers::Wire& wire_;
   Milliseconds hold_limit_;
   BootTime next_cut_at_{};
-  Number surveyed_ = 0;  // the newest survey that has asked for leaders
+  Number surveyed_ = 0;  // the survey that has found leaders last
   std::map<NodeId, Heard> heard_;
   Inbox inbox_;
 };

@@ -21,7 +21,7 @@ LastMoment::LastMoment(const Surroundings& around, Milliseconds time_limit, Ende
     runtime::log_warning(
         "the archive may lack the latest changes, because it got no last moment in time. "
         "'warrenctl verify_archive URL' shows its newest moment");
-    done(false);
+    done(Outcome::not_archived);
   }));
   ask();
 }
@@ -36,8 +36,13 @@ void LastMoment::ask() {
 
 void LastMoment::on_reply(const std::optional<proto::HurryReply>& reply) {
   if (reply && wanted_ == 0) wanted_ = reply->now();
-  if (reply && wanted_ != 0 && reply->archived_until() > wanted_) return Ended(done_)(true);
-  retry_.start(hurry_period, [this] { ask(); });
+  if (!reply || wanted_ == 0 || reply->archived_until() <= wanted_)
+    return retry_.start(hurry_period, [this] { ask(); });
+  if (!reply->lacks_objects()) return Ended(done_)(Outcome::archived);
+  runtime::log_warning(
+      "the archive's last moment is written, but needs objects that are missing or damaged. "
+      "'warrenctl verify_archive URL' names them");
+  Ended{done_}(Outcome::lacks_objects);
 }
 
 }  // namespace warren::archive

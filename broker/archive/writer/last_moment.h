@@ -15,8 +15,13 @@ namespace warren::archive {
 
 class LastMoment {
  public:
-  // `done` gets false after the time limit, which is logged. It may destroy this object.
-  using Ended = std::function<void(bool is_archived)>;
+  enum class Outcome : std::uint8_t {
+    archived,
+    lacks_objects,  // the moment is written, but can be restored only if objects are put back
+    not_archived,   // within the time limit
+  };
+  // A failure is logged. `done` may destroy this object.
+  using Ended = std::function<void(Outcome)>;
   LastMoment(const Surroundings& around, Milliseconds time_limit, Ended done);
 
  private:

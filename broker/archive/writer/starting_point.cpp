@@ -12,24 +12,37 @@ namespace warren::archive {
 
 namespace {
 
+// Each election adds one while a group has no quorum, and each costs a request.
+constexpr std::size_t most_announcements = 8;
+
+bool is_announcement(const RecordName& name) {
+  return name.number == announcement_number(name.number);
+}
+
 // A damaged record is ignored, because the one before it is a valid start too.
-void load_newest(BucketClient& bucket, const std::string& timeline, std::string after,
-                 const Done<StartingPoint>& done) {
+void load_newest(BucketClient& bucket, const std::string& timeline, const Done<StartingPoint>& done,
+                 std::string after = "", const StartingPoint& start = {}) {
   const auto newest = std::make_shared<std::optional<RecordName>>();
-  const auto visit = [timeline, newest](const std::string& name) {
+  const auto visit = [timeline, newest, read = start.witnesses.size()](const std::string& name) {
     *newest = RecordName::parse(timeline, name);
+    if (*newest && is_announcement(**newest) && read >= most_announcements) newest->reset();
     return *newest ? BucketClient::Verdict::stop : BucketClient::Verdict::keep;
   };
   bucket.walk(records_prefix(timeline), std::move(after), visit, [=, &bucket](const auto& listed) {
     if (!listed) return done(std::unexpected(listed.error()));
-    if (!*newest) return done(StartingPoint());
+    if (!*newest) return done(start);
     const RecordName found = **newest;
     bucket.get(found.in(timeline), [=, &bucket](const Result<std::string>& bytes) {
       if (!bytes) return done(std::unexpected(bytes.error()));
-      auto record = decode_record(found.in(timeline), *bytes);
-      if (record) return done(StartingPoint{found.number, *std::move(record)});
-      runtime::log_warning("{}", record.error().text);
-      load_newest(bucket, timeline, found.in(timeline), done);
+      const auto record = decode_record(found.in(timeline), *bytes);
+      if (!record) {
+        runtime::log_warning("{}", record.error().text);
+        return load_newest(bucket, timeline, done, found.in(timeline), start);
+      }
+      StartingPoint next = start.number != 0 ? start : StartingPoint{found.number, *record};
+      next.witnesses.push_back(record->witnesses());
+      if (!is_announcement(found)) return done(std::move(next));
+      load_newest(bucket, timeline, done, found.in(timeline), next);
     });
   });
 }
@@ -41,7 +54,7 @@ void load_start(BucketClient& bucket, const Timeline& timeline, const Timelines&
   const Timelines rest(others.begin(), others.end() - (others.empty() ? 0 : 1));
   // A start that has failed may have left a claim without records.
   if (!others.empty() && others.back().name() > timeline.name())
-    return load_newest(bucket, others.back().name(), "",
+    return load_newest(bucket, others.back().name(),
                        [=, &bucket](const Result<StartingPoint>& later) {
                          if (!later) return done(later);
                          if (later->number != 0) return done(StartingPoint{.number = UINT64_MAX});
@@ -56,7 +69,7 @@ void load_start(BucketClient& bucket, const Timeline& timeline, const Timelines&
     summary.set_is_inherited(true);
     done(std::move(start));
   };
-  load_newest(bucket, timeline.name(), "", [=, &bucket](const Result<StartingPoint>& own) {
+  load_newest(bucket, timeline.name(), [=, &bucket](const Result<StartingPoint>& own) {
     if (!own || own->number != 0 || others.empty()) return done(own);
     load_start(bucket, others.back(), rest, inherit);
   });

@@ -17,6 +17,8 @@ namespace {
 
 constexpr Milliseconds history_check_time_limit{3000};
 
+}  // namespace
+
 // During a move, the former members may be the only ones with the group's data.
 std::vector<VoterDisks> voter_disks_of(const catalog::Snapshot& catalog) {
   std::vector<VoterDisks> groups;
@@ -28,8 +30,6 @@ std::vector<VoterDisks> voter_disks_of(const catalog::Snapshot& catalog) {
   });
   return groups;
 }
-
-}  // namespace
 
 proto::ArchiveWitness own_witness(const Surroundings& around) {
   const storage::StorePosition position = around.history.runs().back();

@@ -7,10 +7,12 @@
 #include <optional>
 #include <set>
 #include <span>
+#include <vector>
 
 #include "broker/archive/archiver.h"
 #include "broker/archive/writer/inbox.h"
 #include "broker/archive/writer/queries.h"
+#include "broker/catalog/snapshot.h"
 
 namespace warren::archive {
 
@@ -20,6 +22,7 @@ proto::CheckHistoryReply check_own_history(const Surroundings& around, const Wit
 // By witness: nullopt until it has replied.
 using WitnessReplies = std::map<DiskId, std::optional<proto::CheckHistoryReply>>;
 using VoterDisks = std::set<DiskId>;
+std::vector<VoterDisks> voter_disks_of(const catalog::Snapshot& catalog);  // by group
 
 // True if a majority of some group's voters have lost their positions, and none has its own, from
 // which the others would recover. Fails while that depends on an absent reply. Pure.

@@ -124,6 +124,37 @@ def test_a_copy_of_the_stopped_node_continues_the_archive(fleet: Fleet, url: str
     await_moment(node.restore().start().ready())
 
 
+def test_a_clone_that_starts_together_with_its_original_does_not_write_beside_it(
+        fleet: Fleet, url: str, folder: pathlib.Path) -> None:
+    """Both have read the same newest record before either can write."""
+    original, clone, spare = fleet.nodes[:3]
+    original.start().ready().fill(1)
+    archiving.start(original, url)
+    shutil.copytree(original.kill().data, clone.data,
+                    ignore=shutil.ignore_patterns("*.socket", "warren-reserve"))
+    clone.name = original.name
+    shutil.rmtree(obstacle := folder / ".warren-tmp")
+    obstacle.touch()
+    bodies = {original: "of the original", clone: "of the clone"}
+    for node, body in bodies.items():
+        publish(node.start().ready(), "q1", body)
+        await_status(node, lambda found: obstacle.name in (found["problem"] or ""))
+    published_ms = archiving.now_ms()
+    obstacle.unlink()
+
+    def continues(node: Node) -> bool:
+        found = await_status(node, lambda found: found["state"] == "halted"
+                             or (found["newest_ms"] or 0) > published_ms, changing=True)
+        return bool(found["state"] != "halted")
+
+    continued = [body for node, body in bodies.items() if continues(node)]
+    assert len(continued) <= 1
+    original.kill()
+    clone.kill()
+    restore(spare, url)
+    assert spare.bodies("q1") == "012" + "".join(continued)
+
+
 def test_a_disk_from_before_a_new_start_of_the_archive_halts_it(fleet: Fleet, url: str) -> None:
     """A restore would choose the later timeline, whatever this node adds to its own."""
     node = fleet.nodes[0].start().ready()
