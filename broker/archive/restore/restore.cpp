@@ -5,6 +5,7 @@
 #include "broker/archive/restore/replay.h"
 #include "broker/archive/restore/restored_catalog.h"
 #include "broker/base/check.h"
+#include "broker/catalog/failed_groups.h"
 #include "broker/cluster/placement/membership.h"
 #include "raft/configuration.h"
 
@@ -54,6 +55,14 @@ class NewMembers final : public ReplayTarget {
   std::vector<raft::Configuration> members_;  // by group
 };
 
+std::vector<GroupId> failed_groups_of(const catalog::Snapshot& catalog) {
+  std::vector<GroupId> failed;
+  catalog.for_each_group([&](const catalog::GroupInfo& group) {
+    if (catalog::has_failure_mark(catalog.parameters(), group.id)) failed.push_back(group.id);
+  });
+  return failed;
+}
+
 }  // namespace
 
 Result<ReadProgress> verify(bucket::Bucket& bucket, const Moment& moment,
@@ -85,7 +94,7 @@ Result<Restored> restore(bucket::Bucket& bucket, const Moment& moment, const New
       .and_then([&] { return definitions.finish(moment.time_ms, node.wall_ms(), members); })
       .transform([&] {
         return Restored{catalog->cluster_id(), members.catalog_member(), catalog->level(),
-                        replay->progress()};
+                        replay->progress(), failed_groups_of(*catalog)};
       });
 }
 

@@ -62,6 +62,7 @@ struct Restored {
   raft::MemberId member;  // the node in the catalog group
   catalog::Level level;
   ReadProgress read;
+  std::vector<GroupId> failed_groups;  // that could not apply their logs at the moment
 };
 
 // Fills `target` with a cluster of one node that knows none of the archived cluster's nodes. The

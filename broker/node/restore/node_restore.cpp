@@ -10,6 +10,7 @@
 #include <system_error>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "broker/base/printable.h"
 #include "broker/base/secrets.h"
@@ -89,7 +90,7 @@ class StoreRestore {
     if (const auto valid = check_not_in_future(until_ms, directory_); !valid)
       return std::unexpected(valid.error());
     if (auto own = await_silent_nodes(**port); !own || *own) return own;
-    announce("looking for the moment in " + without_uri_secrets(order_.url));
+    announce("looking for the moment in the archive");
     return source.find_moment(until_ms)
         .and_then([&](const archive::Moment& moment) { return copy(source, moment); })
         .and_then([&] { return (*port)->probe(); });
@@ -101,6 +102,15 @@ class StoreRestore {
         "resume_links'",
         subject_, restored_size_text(static_cast<double>(read_.bytes)),
         restore_time_text(std::chrono::duration<double>(runtime::boot_now() - began_).count())));
+    for (const GroupId group : failed_groups_)
+      announce(
+          fmt::format(
+              "group {} had failed at that moment. Unless this version corrects the bug, it "
+              "will crash this node twice. Start the node again after each crash: it then runs "
+              "with that group suspended, and 'warrenctl diagnose' says what to do. To avoid "
+              "that, empty the data directory, and restore with an --until before the failure",
+              group.value),
+          runtime::LogLevel::warning);
   }
 
   void close_store() {
@@ -168,6 +178,7 @@ class StoreRestore {
     if (lacks_space_) return fail(ReplyCode::resource_error, lack_of_space());
     if (!restored) return std::unexpected(restored.error());
     writer.finish();
+    failed_groups_ = restored->failed_groups;
     return store_identity(*restored, moment.cluster_name).transform_error(store_error);
   }
 
@@ -229,6 +240,7 @@ class StoreRestore {
   std::unique_ptr<storage::ReadPool> pool_;
   std::string subject_;
   archive::ReadProgress read_;
+  std::vector<GroupId> failed_groups_;
   BootTime began_{}, next_progress_{};
   bool lacks_space_ = false;
 };
@@ -244,12 +256,16 @@ config::Settings only_joining(config::Settings settings, const std::string& memb
 
 }  // namespace
 
+// Only a URL that has been accepted is shown, because a refused one may have a secret anywhere.
 RestoreSource restore_source(const config::Settings& settings, const std::string& url) {
   const auto bucket = std::make_shared<std::shared_ptr<bucket::Bucket>>();
   return {[bucket, url, open = bucket::bucket_opener(settings)](auto until_ms) {
             return open(url).and_then([&](std::shared_ptr<bucket::Bucket> opened) {
               *bucket = std::move(opened);
-              return archive::find_moment(**bucket, until_ms);
+              return archive::find_moment(**bucket, until_ms).transform_error([&](Error error) {
+                if (!error.text.contains(url)) error.text = url + ": " + error.text;
+                return error;
+              });
             });
           },
           [bucket](auto&... arguments) { return archive::restore(**bucket, arguments...); }};

@@ -308,13 +308,21 @@ def test_a_service_that_keeps_the_variable_restores_no_second_cluster(
 
 def test_a_time_before_the_archive_and_an_empty_folder_are_refused(fleet: Fleet, url: str) -> None:
     source, node = fleet.nodes[:2]
-    assert "no archive" in refusal(archiving.begin_restore(node, url))
+    assert f"{url}: there is no archive" in refusal(archiving.begin_restore(node, url))
     early_ms = archiving.now_ms() - 1000
     archiving.start(source.start().ready(), url)
     oldest = archiving.time_text(status(source)["oldest_ms"])
     assert oldest in refusal(archiving.begin_restore(node, url, early_ms))
     assert oldest in source.ctl("verify_archive", "--until", archiving.time_text(early_ms),
                                 code=REFUSED)
+
+
+@pytest.mark.parametrize("wrong", ["s3://hidden:hidden@backups/orders", "s3:hidden@backups",
+                                   "s3://backups/orders?X-Amz-Signature=hidden"])
+def test_a_refused_url_is_not_logged(fleet: Fleet, wrong: str) -> None:
+    node = fleet.nodes[0]
+    assert "the archive's URL must" in refusal(archiving.begin_restore(node, wrong))
+    assert "hidden" not in node.log()
 
 
 @pytest.mark.parametrize("is_copy", [False, True], ids=["second cluster", "restored copy"])

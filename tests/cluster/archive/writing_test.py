@@ -273,10 +273,21 @@ def test_it_continues_with_a_failed_group_and_after_that_is_given_up(
     assert (node.bodies("q1"), node.bodies("q2")) == ("new", "0123")
     restore(node.wipe(), url, healthy_ms, BUGGY)
     assert (node.bodies("q1"), node.bodies("q2")) == ("012", "012")
-    archiving.begin_restore(node.wipe(), url, failed_ms, BUGGY)
-    injected_bug.restart_until([node], injected_bug.SUSPENDED)
-    assert node.ready().bodies("q2") == "0123"
-    wait_until(lambda: "group 1 cannot apply its log" in injected_bug.refusal(node, "q1"))
+    assert "had failed" not in node.log()
+
+    def restore_failed_group() -> None:
+        archiving.begin_restore(node.wipe(), url, failed_ms, BUGGY)
+        injected_bug.restart_until([node], injected_bug.SUSPENDED)
+        before, *after_crashes = node.ready().log().split(injected_bug.CRASHED)
+        assert "group 1 had failed at that moment" in before and len(after_crashes) == 2
+        assert node.bodies("q2") == "0123"
+        wait_until(lambda: "group 1 cannot apply its log" in injected_bug.refusal(node, "q1"))
+
+    restore_failed_group()
+    node.ctl("give_up_group", 1, "fleet")
+    wait_until(lambda: not injected_bug.refusal(node, "q1"), what="the emptied group")
+    assert node.bodies("q1") == ""
+    restore_failed_group()
     node.kill().start().ready()  # the corrected build
     wait_until(lambda: not injected_bug.refusal(node, "q1"), what="the group's repair")
     assert node.bodies("q1") == "012inject-bug"
@@ -336,8 +347,8 @@ def test_a_problem_that_has_just_ended_does_not_fail_the_stop(
     node.ctl("stop_archive")
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("fault", ["outage", "deletion", "damage"])
+@pytest.mark.parametrize("fault", [pytest.param("outage", marks=pytest.mark.slow), "deletion",
+                                   "damage"])
 def test_stopping_an_archive_that_lacks_changes_is_no_success(
         fleet: Fleet, folder: pathlib.Path, fault: str) -> None:
     node = fleet.nodes[0].start().ready()
@@ -358,6 +369,8 @@ def test_stopping_an_archive_that_lacks_changes_is_no_success(
     await_status(node, lambda found: found["problem"], changing=True)
     told = node.ctl("stop_archive", code=REFUSED)
     assert "may lack the latest changes" in told and "Interval: 100ms" in told
+    assert ("missing or damaged objects" in told) == (fault != "outage")
+    assert ("no last moment in time" in node.log()) == (fault == "outage")
     assert status(node)["state"] == "off"
 
 
