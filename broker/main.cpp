@@ -143,10 +143,11 @@ void report_stopped_restore() {
 // again.
 warren::Result<warren::config::Settings> restore(const warren::config::CommandLine& line) {
   const warren::config::Settings& settings = line.settings;
-  if (line.restore_archive.empty())
-    return warren::check_no_unfinished_restore(settings.data_dir).transform([&] {
-      return settings;
-    });
+  if (line.restore_archive.empty()) {
+    const auto checked = warren::check_no_unfinished_restore(settings.data_dir);
+    if (!checked) return std::unexpected(checked.error());
+    return settings;
+  }
   std::optional<warren::runtime::BootDeadline> deadline;
   if (settings.unattended_start) deadline.emplace(max_boot_delay);
   const auto on_full_disk = [](const std::string& reason) {

@@ -122,10 +122,11 @@ class Archiver::Parts {
 
 Result<std::shared_ptr<bucket::Bucket>> Archiver::Parts::bucket_at(const std::string& url) {
   if (bucket_ && url == url_) return bucket_;
-  return open_bucket_(url).transform([&](std::shared_ptr<bucket::Bucket> opened) {
-    url_ = url;
-    return bucket_ = std::move(opened);
-  });
+  auto opened = open_bucket_(url);
+  if (!opened) return opened;
+  url_ = url;
+  bucket_ = *opened;
+  return opened;
 }
 
 void Archiver::Parts::look() {

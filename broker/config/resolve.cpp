@@ -220,7 +220,7 @@ void share_cluster_port(Entries& entries) {
 // list keeps RabbitMQ's meaning.
 void keep_guest_local(Entry& entry, Report& report) {
   if (entry.origin == Origin::erlang || lower(entry.value) == "none" ||
-      std::ranges::contains(words(entry.value), "guest"))
+      std::ranges::count(words(entry.value), "guest") != 0)
     return;
   notice(entry,
          fmt::format("guest is added to the list '{}'. To let guest connect from any host, write "

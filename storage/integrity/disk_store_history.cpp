@@ -99,7 +99,7 @@ void DiskStoreHistory::save_runs(const char* key, const std::vector<StorePositio
 
 void DiskStoreHistory::forget_runs(std::uint64_t lost_run) {
   const StorePosition current = runs_.back();
-  forgotten_.append_range(runs_);
+  forgotten_.insert(forgotten_.end(), runs_.begin(), runs_.end());
   save_runs(forgotten_key, forgotten_);
   runs_ = {{first_run_after(std::max(lost_run, current.run)), random_id(), current.sequence}};
   save_runs(runs_key, runs_);

@@ -1,6 +1,7 @@
 #include "storage/integrity/store_history.h"
 
 #include <algorithm>
+#include <iterator>
 
 namespace warren::storage {
 
@@ -26,8 +27,9 @@ bool is_behind(std::span<const StorePosition> runs, const StorePosition& reporte
 }
 
 bool StoreHistory::has_lost(const StorePosition& position) {
-  std::vector<StorePosition> all(std::from_range, forgotten_runs());
-  all.append_range(runs());
+  std::vector<StorePosition> all;
+  std::ranges::copy(forgotten_runs(), std::back_inserter(all));
+  std::ranges::copy(runs(), std::back_inserter(all));
   const auto same = std::ranges::find(all, position.run_id, &StorePosition::run_id);
   return same != all.end() ? same->sequence < position.sequence : position.run >= all.front().run;
 }

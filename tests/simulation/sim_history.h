@@ -36,7 +36,7 @@ class SimHistory final : public storage::StoreHistory {
   void restart_after_loss() {
     if (records_.runs.empty()) return;
     const storage::StorePosition last = runs().back();
-    records_.forgotten.append_range(records_.runs);
+    records_.forgotten.insert(records_.forgotten.end(), records_.runs.begin(), records_.runs.end());
     records_.runs = {{.run = storage::first_run_after(last.run), .sequence = last.sequence}};
   }
   Records records() {
@@ -68,7 +68,7 @@ class SimHistory final : public storage::StoreHistory {
                                       current.run_id + (1ULL << 32), current.sequence};
     // Like the real store, renumber immediately. The change is durable only after earlier writes.
     if (!durable_) durable_ = records_;
-    records_.forgotten.append_range(records_.runs);
+    records_.forgotten.insert(records_.forgotten.end(), records_.runs.begin(), records_.runs.end());
     records_.runs = {next};
     when_durable([this, written = records_] {
       durable_ = written;

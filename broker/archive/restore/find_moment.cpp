@@ -66,9 +66,9 @@ Result<RecordPair> find_records(BucketReader& reader, std::uint64_t until_ms) {
 }
 
 Result<proto::ArchiveRecord> read_archive_record(BucketReader& reader, const FoundRecord& found) {
-  auto record = reader.get(found.name).and_then([&](const std::string& bytes) {
-    return decode_record(found.name, bytes);
-  });
+  const auto bytes = reader.get(found.name);
+  if (!bytes) return std::unexpected(bytes.error());
+  auto record = decode_record(found.name, *bytes);
   if (record && (record->moments().empty() || record->moments(0).time() != found.first_ms))
     return std::unexpected(damaged_object(found.name, "is not a valid record"));
   return record;
@@ -111,12 +111,13 @@ Result<Moment> find_moment(bucket::Bucket& bucket, std::optional<std::uint64_t> 
   const auto next = std::ranges::find_if(moments, [&](auto& one) { return one.time() > until; });
   const proto::ArchivedMoment& chosen = *std::prev(next);
   Result<void> is_whole;
-  if (chosen.time() < until && next != moments.end())
+  if (chosen.time() < until && next != moments.end()) {
     is_whole = check_no_gap(chosen, *next, until);
-  else if (chosen.time() < until && pair->later)
-    is_whole = read_archive_record(reader, *pair->later).and_then([&](const auto& later) {
-      return check_no_gap(chosen, later.moments(0), until);
-    });
+  } else if (chosen.time() < until && pair->later) {
+    const auto later = read_archive_record(reader, *pair->later);
+    if (!later) return std::unexpected(later.error());
+    is_whole = check_no_gap(chosen, later->moments(0), until);
+  }
   if (!is_whole) return std::unexpected(is_whole.error());
 
   Moment moment{.time_ms = chosen.time(),

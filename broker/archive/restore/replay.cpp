@@ -120,14 +120,17 @@ Result<void> Replay::read(const Objects& objects, ReplayTarget& target) {
 
 Result<void> Replay::take(const std::string& name, const std::string& bytes, ReplayTarget& target) {
   if (const auto parsed = DataName::parse(moment_.timeline, name);
-      parsed && parsed->kind == DataName::Kind::state)
-    return decode_parts(name, bytes).transform([&](auto parts) {
-      target.put_parts(parsed->group, std::move(parts));
-    });
-  return decode_runs(name, bytes).transform([&](std::vector<Run> runs) {
-    for (Run& run : runs)
-      if (run.head.group.value < through_.size()) take(std::move(run), target);
-  });
+      parsed && parsed->kind == DataName::Kind::state) {
+    auto parts = decode_parts(name, bytes);
+    if (!parts) return std::unexpected(parts.error());
+    target.put_parts(parsed->group, *std::move(parts));
+    return {};
+  }
+  auto runs = decode_runs(name, bytes);
+  if (!runs) return std::unexpected(runs.error());
+  for (Run& run : *runs)
+    if (run.head.group.value < through_.size()) take(std::move(run), target);
+  return {};
 }
 
 // The archive also has runs of jobs that were given up. All runs hold committed entries, so any one

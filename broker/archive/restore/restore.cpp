@@ -70,9 +70,10 @@ Result<ReadProgress> verify(bucket::Bucket& bucket, const Moment& moment,
   auto replay = Replay::plan(bucket, moment, on_progress);
   if (!replay) return std::unexpected(replay.error());
   DiscardingTarget target;
-  return replay->read_catalog(target)
-      .and_then([&] { return replay->read_queue_groups(target); })
-      .transform([&] { return replay->progress(); });
+  Result<void> done = replay->read_catalog(target);
+  if (done) done = replay->read_queue_groups(target);
+  if (!done) return std::unexpected(done.error());
+  return replay->progress();
 }
 
 Result<Restored> restore(bucket::Bucket& bucket, const Moment& moment, const NewNode& node,
@@ -81,21 +82,19 @@ Result<Restored> restore(bucket::Bucket& bucket, const Moment& moment, const New
   auto replay = Replay::plan(bucket, moment, on_progress);
   if (!replay) return std::unexpected(replay.error());
   RestoredCatalog definitions;
-  const auto recovered = replay->read_catalog(definitions).and_then([&] {
-    return definitions.recover(node, node.wall_ms());
-  });
-  if (!recovered) return std::unexpected(recovered.error());
+  Result<void> done = replay->read_catalog(definitions);
+  if (done) done = definitions.recover(node, node.wall_ms());
+  if (!done) return std::unexpected(done.error());
   const auto catalog = definitions.catalog();
   if (catalog->roster().groups.size() != moment.positions.size())
     return fail(ReplyCode::internal_error,
                 "the moment lacks a group that its definitions name: choose another with --until");
   NewMembers members(*catalog, target);
-  return replay->read_queue_groups(members)
-      .and_then([&] { return definitions.finish(moment.time_ms, node.wall_ms(), members); })
-      .transform([&] {
-        return Restored{catalog->cluster_id(), members.catalog_member(), catalog->level(),
-                        replay->progress(), failed_groups_of(*catalog)};
-      });
+  done = replay->read_queue_groups(members);
+  if (done) done = definitions.finish(moment.time_ms, node.wall_ms(), members);
+  if (!done) return std::unexpected(done.error());
+  return Restored{catalog->cluster_id(), members.catalog_member(), catalog->level(),
+                  replay->progress(), failed_groups_of(*catalog)};
 }
 
 }  // namespace warren::archive

@@ -73,10 +73,9 @@ Result<void> RestoredCatalog::recover(const NewNode& node, std::uint64_t now_ms)
     if (one->component == catalog::internal_component &&
         one->name.starts_with(catalog::advertised_prefix))
       run(catalog::DeleteParameter{"", one->component, one->name});
-  return result_.transform_error([](Error error) {
-    error.text = "the archived definitions cannot be restored: " + error.text;
-    return error;
-  });
+  Result<void> result = result_;
+  if (!result) result.error().text.insert(0, "the archived definitions cannot be restored: ");
+  return result;
 }
 
 Result<void> RestoredCatalog::finish(std::uint64_t moment_ms, std::uint64_t now_ms,

@@ -65,7 +65,8 @@ void claim_new(BucketClient& bucket, Timeline timeline, const ClusterIds& former
                 for (const Timeline& earlier : *claims)
                   timeline.started_ms = std::max(timeline.started_ms, earlier.started_ms + 1);
                 write_claim(bucket, timeline, former_ids, [=](const Result<void>& written) {
-                  done(written.transform([&] { return timeline; }));
+                  if (!written) return done(std::unexpected(written.error()));
+                  done(timeline);
                 });
               });
 }
@@ -79,7 +80,8 @@ void renew_claim(BucketClient& bucket, const Timeline& timeline, const ClusterId
     if (std::ranges::count(others, timeline.started_ms, &Timeline::started_ms) == 0)
       return done(claim_is_missing());
     write_claim(bucket, timeline, former_ids, [=](const Result<void>& written) {
-      done(written.transform([&] { return others; }));
+      if (!written) return done(std::unexpected(written.error()));
+      done(others);
     });
   };
   list_claims(bucket, timeline.cluster_id, former_ids, on_listed);
@@ -87,8 +89,9 @@ void renew_claim(BucketClient& bucket, const Timeline& timeline, const ClusterId
 
 void find_claim(BucketClient& bucket, const std::string& timeline, const Done<void>& done) {
   bucket.get(claim_name(timeline), [done](const Result<std::string>& claim) {
-    if (!claim && claim.error().code == ReplyCode::not_found) return done(claim_is_missing());
-    done(claim.transform([](const auto&) {}));
+    if (claim) return done({});
+    if (claim.error().code == ReplyCode::not_found) return done(claim_is_missing());
+    done(std::unexpected(claim.error()));
   });
 }
 

@@ -107,7 +107,7 @@ void Coordinator::tick_for_next_cut() {
 
 // A long interval must not delay the next attempt.
 void Coordinator::note_cut(const Result<Leaders>& leaders) {
-  problems_.note("cut", leaders.transform([](const auto&) {}), now());
+  problems_.note("cut", leaders ? Result<void>() : std::unexpected(leaders.error()), now());
   work_.cut.end(now());
   if (!leaders && setting_.interval > failure_delay)
     timer_.start(failure_delay, [this] { tick(); });
@@ -311,12 +311,9 @@ void Coordinator::audit() {
 
 void Coordinator::prune() {
   const auto keep = static_cast<std::uint64_t>(setting_.keep.count());
-  const auto on_pruned = [this](const Result<void>& pruned) {
-    problems_.note("prune", pruned.transform_error([](Error error) {
-      error.text = "old objects cannot be deleted: " + error.text;
-      return error;
-    }),
-                   now());
+  const auto on_pruned = [this](Result<void> pruned) {
+    if (!pruned) pruned.error().text.insert(0, "old objects cannot be deleted: ");
+    problems_.note("prune", pruned, now());
     const Milliseconds period = prune_period(setting_);
     work_.prune.end(now() + (pruned ? period : std::min(period, first_prune_delay)));
     pruner_.reset();

@@ -77,10 +77,12 @@ void Pruner::read_needs() {
   if (needs_.size() == firsts_.size()) return find_older_timelines();
   const std::string name = firsts_[needs_.size()].in(order_.timeline);
   bucket_.get(name, [this, name](const Result<std::string>& bytes) {
-    then (&Pruner::read_needs)(
-        bytes.and_then([&](const std::string& object) { return decode_record(name, object); })
-            .transform(
-                [this](proto::ArchiveRecord record) { needs_.push_back(std::move(record)); }));
+    const Done<void> go_on = then(&Pruner::read_needs);
+    if (!bytes) return go_on(std::unexpected(bytes.error()));
+    auto record = decode_record(name, *bytes);
+    if (!record) return go_on(std::unexpected(record.error()));
+    needs_.push_back(*std::move(record));
+    go_on({});
   });
 }
 

@@ -86,7 +86,7 @@ void find_rollback(const Surroundings& around, const Witnesses& witnesses, const
   proto::CheckHistoryRequest request;
   *request.mutable_witnesses() = witnesses;
   catalog->for_each_node([&](const catalog::NodeInfo& node) {
-    if (!std::ranges::contains(witnesses, node.disk.value, &proto::ArchiveWitness::disk)) return;
+    if (std::ranges::count(witnesses, node.disk.value, &proto::ArchiveWitness::disk) == 0) return;
     inquiry->replies[node.disk] = std::nullopt;
     ++inquiry->open;
     const auto on_reply = [inquiry, disk = node.disk](const auto& reply) {

@@ -91,9 +91,10 @@ class StoreRestore {
       return std::unexpected(valid.error());
     if (auto own = await_silent_nodes(**port); !own || *own) return own;
     announce("looking for the moment in the archive");
-    return source.find_moment(until_ms)
-        .and_then([&](const archive::Moment& moment) { return copy(source, moment); })
-        .and_then([&] { return (*port)->probe(); });
+    const auto moment = source.find_moment(until_ms);
+    if (!moment) return std::unexpected(moment.error());
+    if (const auto copied = copy(source, *moment); !copied) return std::unexpected(copied.error());
+    return (*port)->probe();
   }
 
   void announce_end() const {
@@ -179,22 +180,22 @@ class StoreRestore {
     if (!restored) return std::unexpected(restored.error());
     writer.finish();
     failed_groups_ = restored->failed_groups;
-    return store_identity(*restored, moment.cluster_name).transform_error(store_error);
+    return store_identity(*restored, moment.cluster_name);
   }
 
   // As for a node that has joined, so that it neither bootstraps nor recovers anything.
-  std::expected<void, storage::OpenError> store_identity(const archive::Restored& restored,
-                                                         const std::string& cluster_name) {
+  Result<void> store_identity(const archive::Restored& restored, const std::string& cluster_name) {
     proto::FoundRequest cluster;
     cluster.set_level(restored.level.value);
     cluster.set_cluster_id(restored.cluster_id);
     cluster.set_cluster_name(cluster_name);
-    return database_->set_version(restored.level.value)
-        .and_then([this] { return storage::Identity::load(*database_, *committer_); })
-        .transform([&](storage::Identity identity) {
-          identity.set_node({restored.cluster_id, restored.member.node, settings_.node_name,
-                             cluster.SerializeAsString(), restored.member.assigned});
-        });
+    if (const auto marked = database_->set_version(restored.level.value); !marked)
+      return std::unexpected(store_error(marked.error()));
+    auto identity = storage::Identity::load(*database_, *committer_);
+    if (!identity) return std::unexpected(store_error(identity.error()));
+    identity->set_node({restored.cluster_id, restored.member.node, settings_.node_name,
+                        cluster.SerializeAsString(), restored.member.assigned});
+    return {};
   }
 
   // Objects may be read for only a part of their content, so their size alone refuses nothing.
@@ -259,14 +260,15 @@ config::Settings only_joining(config::Settings settings, const std::string& memb
 // Only a URL that has been accepted is shown, because a refused one may have a secret anywhere.
 RestoreSource restore_source(const config::Settings& settings, const std::string& url) {
   const auto bucket = std::make_shared<std::shared_ptr<bucket::Bucket>>();
-  return {[bucket, url, open = bucket::bucket_opener(settings)](auto until_ms) {
-            return open(url).and_then([&](std::shared_ptr<bucket::Bucket> opened) {
-              *bucket = std::move(opened);
-              return archive::find_moment(**bucket, until_ms).transform_error([&](Error error) {
-                if (!error.text.contains(url)) error.text = url + ": " + error.text;
-                return error;
-              });
-            });
+  return {[bucket, url,
+           open = bucket::bucket_opener(settings)](auto until_ms) -> Result<archive::Moment> {
+            auto opened = open(url);
+            if (!opened) return std::unexpected(opened.error());
+            *bucket = *std::move(opened);
+            auto moment = archive::find_moment(**bucket, until_ms);
+            if (!moment && !moment.error().text.contains(url))
+              moment.error().text.insert(0, url + ": ");
+            return moment;
           },
           [bucket](auto&... arguments) { return archive::restore(**bucket, arguments...); }};
 }

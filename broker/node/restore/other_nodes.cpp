@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <future>
-#include <ranges>
 #include <set>
 #include <thread>
 #include <utility>
@@ -47,7 +46,7 @@ std::unexpected<Error> refuse_rival(const proto::ProbeReply& other) {
 Result<std::optional<std::string>> find_own_cluster(const cluster::MemberConfig& self,
                                                     std::span<const proto::ProbeReply> replies) {
   bool is_named =
-      std::ranges::contains(self.configured, self.self.name, &cluster::ConfiguredNode::name);
+      std::ranges::count(self.configured, self.self.name, &cluster::ConfiguredNode::name) != 0;
   const proto::ProbeReply *other = nullptr, *namesake = nullptr;
   for (const proto::ProbeReply& reply : replies) {
     if (reply.self().disk() == self.disk.value)
@@ -78,8 +77,9 @@ RestorePort::~RestorePort() = default;
 Result<std::unique_ptr<RestorePort>> RestorePort::open(config::Settings settings,
                                                        storage::Database& store,
                                                        storage::ReadPool& pool) {
-  const auto secret =
-      check_cluster_credential(settings).and_then([&] { return read_secret(settings); });
+  if (const auto checked = check_cluster_credential(settings); !checked)
+    return std::unexpected(checked.error());
+  const auto secret = read_secret(settings);
   if (!secret) return std::unexpected(secret.error());
   std::unique_ptr<RestorePort> port(new RestorePort(std::move(settings), DiskId(store.disk_id())));
   auto badge = protect_cluster_port(port->settings_, DataDirectory(port->settings_.data_dir),
@@ -109,7 +109,7 @@ Result<std::optional<std::string>> RestorePort::probe() {
   for (const std::string& seed : self_.seeds) {
     const std::vector<std::string> found = runtime::addresses_behind(seed);
     if (found.empty()) silent_node_ = seed;
-    addresses.insert_range(found);
+    addresses.insert(found.begin(), found.end());
   }
   if (std::string caller = peers_->credentials().caller(); !caller.empty())
     addresses.insert(std::move(caller));
@@ -121,8 +121,9 @@ Result<std::optional<std::string>> RestorePort::probe() {
                               [told](auto reply) { told->set_value(std::move(reply)); });
   }
   std::vector<proto::ProbeReply> replies;
-  for (auto&& [address, one] : std::views::zip(addresses, pending)) {
-    if (auto reply = one.get())
+  std::size_t next = 0;
+  for (const std::string& address : addresses) {
+    if (auto reply = pending[next++].get())
       replies.push_back(*std::move(reply));
     else if (address != self_.self.address)
       silent_node_ = address;

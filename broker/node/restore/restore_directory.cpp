@@ -104,17 +104,19 @@ Result<std::unique_ptr<RestoreDirectory>> RestoreDirectory::begin(const fs::path
                 fmt::format("{}/store is a link or a mount point, which a restore cannot replace. "
                             "Put all of data_dir on that disk",
                             data_dir.string()));
-  const auto lock = DataDirectory(data_dir).prepare_store().and_then(
-      [&] { return lock_store(data_dir / "store"); });
+  if (const auto prepared = DataDirectory(data_dir).prepare_store(); !prepared)
+    return std::unexpected(prepared.error());
+  const auto lock = lock_store(data_dir / "store");
   if (!lock) return std::unexpected(lock.error());
   std::unique_ptr<RestoreDirectory> made(new RestoreDirectory(data_dir, std::move(restore), *lock));
   // Another process may have had the lock meanwhile.
   if (has_node_data(data_dir)) return require_completed(data_dir, made->restore_);
   made->is_begun_ = true;
   made->has_written_ = !check_no_unfinished_restore(data_dir);
-  return made->data_.set_completed_restore("")
-      .and_then([&] { return make_empty(made->path_); })
-      .transform([&] { return std::move(made); });
+  Result<void> done = made->data_.set_completed_restore("");
+  if (done) done = make_empty(made->path_);
+  if (!done) return std::unexpected(done.error());
+  return made;
 }
 
 RestoreDirectory::~RestoreDirectory() {
@@ -143,14 +145,17 @@ Result<void> RestoreDirectory::check_not_refused() const {
 
 // The record counts only beside a store with data, so it may come first.
 Result<void> RestoreDirectory::finish() {
-  return data_.set_completed_restore(restore_)
-      .and_then([this] { return make_empty(store_); })
-      .and_then([this] { return data_.replace_empty_store(path_); })
-      .transform([this] { is_begun_ = false; });
+  Result<void> done = data_.set_completed_restore(restore_);
+  if (done) done = make_empty(store_);
+  if (done) done = data_.replace_empty_store(path_);
+  if (done) is_begun_ = false;
+  return done;
 }
 
 Result<void> RestoreDirectory::skip() {
-  return data_.set_completed_restore(restore_).transform([this] { has_written_ = false; });
+  Result<void> done = data_.set_completed_restore(restore_);
+  if (done) has_written_ = false;
+  return done;
 }
 
 }  // namespace warren

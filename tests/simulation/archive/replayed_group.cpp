@@ -34,7 +34,8 @@ Result<ReplayedGroup> ReplayedGroup::of_source(GroupId group, const service::Bac
   Result<void> done;
   for (raft::Index index(1); done && index <= position; index = index.next())
     done = replayed.apply(logs.find(group, index)->entry);
-  return done.transform([&] { return std::move(replayed); });
+  if (!done) return std::unexpected(done.error());
+  return replayed;
 }
 
 Result<ReplayedGroup> ReplayedGroup::of_disk(GroupId group, const service::BackendConfig& config,
@@ -49,7 +50,8 @@ Result<ReplayedGroup> ReplayedGroup::of_disk(GroupId group, const service::Backe
   if (done && disk.snapshot) done = state.on_restored();
   for (const auto& [index, entry] : disk.entries)
     if (done && index >= disk.first) done = replayed.apply(entry);
-  return done.transform([&] { return std::move(replayed); });
+  if (!done) return std::unexpected(done.error());
+  return replayed;
 }
 
 const raft_group::GroupState& ReplayedGroup::state() const {

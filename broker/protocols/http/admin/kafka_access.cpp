@@ -71,8 +71,8 @@ std::expected<catalog::KafkaAccess, Response> edited_access(const catalog::Permi
   catalog::KafkaAccess access = before;
   for (const catalog::KafkaGrant& grant : grants) {
     if (edit == GrantEdit::add) {
-      if (!std::ranges::contains(access.grants, grant)) access.grants.push_back(grant);
-    } else if (std::ranges::contains(before.grants, grant)) {
+      if (std::ranges::count(access.grants, grant) == 0) access.grants.push_back(grant);
+    } else if (std::ranges::count(before.grants, grant) != 0) {
       std::erase(access.grants, grant);
     } else {
       return std::unexpected(bad_request(
@@ -196,7 +196,7 @@ std::size_t count_lost_grants(const catalog::PermissionInfo& present, std::strin
                               std::string_view read) {
   const KafkaGrants kept = catalog::KafkaAccess::of(write, read).grants;
   KafkaGrants lost = catalog::KafkaAccess::of(present.write, present.read).grants;
-  std::erase_if(lost, [&kept](const auto& grant) { return std::ranges::contains(kept, grant); });
+  std::erase_if(lost, [&kept](const auto& grant) { return std::ranges::count(kept, grant) != 0; });
   return lost.size();
 }
 

@@ -55,7 +55,7 @@ std::string misspelt_key_among(std::span<const std::string_view> keys,
     if (missing.empty() || entry.contains(missing)) continue;
     for (const auto& member : entry)
       if (const std::string_view given = member.key();
-          !std::ranges::contains(keys, given) && resembles(bare_key(given), bare_key(missing)))
+          std::ranges::count(keys, given) == 0 && resembles(bare_key(given), bare_key(missing)))
         return fmt::format(R"(its key "{:.100}" is unknown: write "{}", or remove it)", given,
                            missing);
   }

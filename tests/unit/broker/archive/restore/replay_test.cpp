@@ -40,9 +40,9 @@ class ReplayTest : public testing::Test, public ReplayTarget {
                         .timeline = "T",
                         .record = std::make_shared<proto::ArchiveRecord>(record)};
     const OnProgress go_on = [](const auto&) { return true; };
-    const auto done = Replay::plan(bucket, moment, go_on).and_then([this](Replay planned) {
-      return planned.read_queue_groups(*this);
-    });
+    auto planned = Replay::plan(bucket, moment, go_on);
+    if (!planned) return planned.error().text;
+    const auto done = planned->read_queue_groups(*this);
     return done ? seen : done.error().text;
   }
 
