@@ -445,13 +445,14 @@ def unread_settings(tree, header, struct):
     begin = text.index(f"struct {struct} ")
     used = "\n".join(blanked(tree.text(path)) for path in tree.code("broker")
                      if not path.startswith("broker/config/"))
+    read = set(re.findall(r"\bsettings_?\.(?=(\w+))", used))
     member = re.compile(r"^  [\w:<>,* ]+ (\w+)(?: = .*|\{.*)?;")
     for number, line in enumerate(text[begin:text.index("\n};", begin)].splitlines(),
                                   text[:begin].count("\n") + 1):
         found = member.match(line)
         if found and found[1] in ("rabbitmq_folder", "discovery", "log_dir", "amqp_listeners_off"):
             continue  # load makes other settings of these
-        if found and not re.search(rf"\bsettings_?\.{found[1]}\b", used):
+        if found and found[1] not in read:
             yield header, number, f"{found[1]} is read nowhere outside broker/config"
 
 
