@@ -63,6 +63,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 else()
   # Clang would report the deprecated features that Beast and Debian's libstdc++ use internally.
   add_compile_options(-Wno-deprecated-declarations)
+  # The packages and the image use Debian's libstdc++. If a machine's configuration gave Clang a newer
+  # one, its builds would accept code that theirs refuse.
+  add_compile_options(--no-default-config)
+  add_link_options(--no-default-config)
 endif()
 # A libstdc++ that was built for an old glibc, such as conda-forge's, would otherwise measure the
 # timeouts of condition variables on the wall clock. A step of that clock could then hang a node.

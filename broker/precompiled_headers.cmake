@@ -9,7 +9,7 @@ find_file(first_header stdint.h REQUIRED)
 string(TOUPPER ${CMAKE_BUILD_TYPE} type)
 separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}")
 get_directory_property(options COMPILE_OPTIONS)
-list(FILTER options INCLUDE REGEX "^-(W|fsanitize)")
+list(FILTER options INCLUDE REGEX "^-(W|fsanitize|-no-default-config)")
 set(definitions "$<TARGET_PROPERTY:shovel,COMPILE_DEFINITIONS>")
 set(compile ${CMAKE_CXX_COMPILER} ${flags} ${options} -g0 -pthread
   ${CMAKE_CXX23_STANDARD_COMPILE_OPTION} "-D$<JOIN:${definitions},$<SEMICOLON>-D>"
