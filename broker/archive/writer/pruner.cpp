@@ -5,6 +5,7 @@
 
 #include "broker/archive/format/objects.h"
 #include "broker/archive/writer/claims.h"
+#include "broker/archive/writer/starting_point.h"
 
 namespace warren::archive {
 
@@ -54,9 +55,10 @@ Done<void> Pruner::then(void (Pruner::*step)()) {
   };
 }
 
+// A term can have several announcements, and its coordinator has continued from only one of them.
 Verdict Pruner::on_record(const std::string& name) {
   const auto record = RecordName::parse(order_.timeline, name);
-  if (!record) return Verdict::keep;
+  if (!record || record->number == announcement_number(record->number)) return Verdict::keep;
   if (firsts_.empty() || firsts_.back().number >> counter_bits != record->number >> counter_bits)
     firsts_.emplace_back();
   firsts_.back() = *record;
