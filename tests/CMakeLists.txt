@@ -6,7 +6,6 @@ add_dependencies(suite_programs warren-server warrenctl warren-perf warren-own-f
 foreach(shard quick asan-nodes gcc)
   add_dependencies(for-${shard} warren-server warrenctl)
 endforeach()
-add_dependencies(for-quick warren-perf)  # the reference pages have its options
 
 foreach(folder scenario simulation cluster packages interop web manual tidy fuzz bench)
   add_subdirectory(${folder})

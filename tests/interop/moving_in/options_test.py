@@ -35,7 +35,7 @@ def run(cluster: Cluster, line: str, code: int = 0) -> subprocess.CompletedProce
     ("export_definitions -p shop -", "covers all virtual hosts"),
     ("close_all_user_connections -p shop guest why", "covers all virtual hosts"),
     ("rebalance -p shop", "use --vhost-pattern"),
-    ("move_from -p shop amqp://127.0.0.1:1", "end the URI in /VHOST"),
+    ("move_from -p shop amqp://127.0.0.1:1", "end the URI in /shop"),
     ("close_all_connections -p shop --global why", "either --global or --vhost"),
     ("close_all_connections --limit -1 why", "must not be negative"),
     ("add_super_stream s --partitions 5 --binding-keys a,b", "either --binding-keys or"),

@@ -7,6 +7,8 @@ import uuid
 import pika
 import pytest
 
+import timing
+from management import NO_LEASE
 from warren_cluster import wait_until
 
 
@@ -20,8 +22,21 @@ def declare(channel):
     return make
 
 
+def lacks_lease(found):
+    return getattr(found, "code", 0) == 503 and NO_LEASE in found.read().decode()
+
+
 def page(cluster, queue, query="", node=2):
-    return cluster.http(node, f"/api/queues/%2F/{queue}/messages{query}")
+    def attempt():
+        try:
+            return cluster.http(node, f"/api/queues/%2F/{queue}/messages{query}")
+        except urllib.error.HTTPError as refusal:
+            return refusal
+
+    found = timing.repeat_after_stall(attempt, lacks_lease)
+    if isinstance(found, Exception):
+        raise found
+    return found
 
 
 def payloads(found):
