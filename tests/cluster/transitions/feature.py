@@ -32,6 +32,10 @@ TIMERS_S = 6
 # These change nothing that a test can reach, but take a queue through more code.
 DISTANT_LIMITS = {"x-message-ttl": DAY_MS, "x-expires": DAY_MS, "x-max-length": 5000,
                   "x-max-length-bytes": 2**33}
+# For the messages of publish_mixed() in a queue that has none of these limits.
+FLAGGED_FOR_OWN_TTLS = Loss(["move"], "reference/migration.md#queues-that-wait",
+                            "The command requeues the window in which it first reads an own TTL.",
+                            r"-\d+ > redelivered$")
 
 
 class Feature:
@@ -93,10 +97,13 @@ class Feature:
         return name
 
     def add_queue(self, arguments: dict[str, Any] | None = None, kind: str = "",
-                  name: str = "") -> str:
+                  name: str = "", keeps_flags: bool = False) -> str:
+        """`keeps_flags` avoids FLAGGED_FOR_OWN_TTLS: a queue with a limit waits unread."""
         name = name or self.unusual_name()
         kind = kind or self.random.choice(["classic", "quorum"])
         limits = {} if kind == "stream" else content.some_of(self.random, DISTANT_LIMITS)
+        if keeps_flags and self.is_from_rabbitmq and kind != "stream":
+            limits = limits or DISTANT_LIMITS
         self.amqp.channel.queue_declare(
             name, durable=True, arguments={"x-queue-type": kind} | limits | (arguments or {}))
         return name

@@ -14,7 +14,7 @@ class FieldTypes(Feature):
                    "all fields > redelivered$"),)
 
     def build(self) -> None:
-        self.for_091, self.for_10 = self.add_queue(), self.add_queue()
+        self.for_091, self.for_10 = (self.add_queue(keeps_flags=True) for _ in range(2))
         self.amqp.put(self.for_091, "all fields", headers=FIELDS)
         self.amqp.put(self.for_091, "an empty table", headers={})
         self.fill(self.for_091)

@@ -5,7 +5,8 @@ from feature import MESSAGES, Feature, Observations
 
 class MessagePriorities(Feature):
     def build(self) -> None:
-        self.queues = [self.add_queue({"x-max-priority": self.random.randint(2, 9)}, "classic")]
+        self.queues = [self.add_queue({"x-max-priority": self.random.randint(2, 9)}, "classic",
+                                      keeps_flags=True)]
         if not self.is_from_rabbitmq:  # Its quorum queues have only two priorities.
             self.queues.append(self.add_queue(kind="quorum"))
         for queue in self.queues:

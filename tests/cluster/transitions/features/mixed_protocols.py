@@ -10,9 +10,9 @@ class MixedProtocols(Feature):
     def build(self) -> None:
         """All queues get the same messages."""
         key = self.name()
-        self.queues = {self.add_queue(kind=kind, name=self.name()): (kind, protocol)
-                       for kind in ("classic", "quorum", "stream")
-                       for protocol in (Amqp091, Amqp10, Stomp)}
+        self.queues = {
+            self.add_queue(kind=kind, name=self.name(), keeps_flags=True): (kind, protocol)
+            for kind in ("classic", "quorum", "stream") for protocol in (Amqp091, Amqp10, Stomp)}
         for queue in self.queues:
             self.amqp.channel.queue_bind(queue, "amq.topic", key)
         self.publish_mixed(key, each=5)

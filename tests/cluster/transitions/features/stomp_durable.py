@@ -1,11 +1,13 @@
 """A durable STOMP subscription whose client is offline."""
 
-from feature import SESSIONS, Feature, Observations
+from feature import FLAGGED_FOR_OWN_TTLS, SESSIONS, Feature, Observations
 from protocol_clients import content
 from protocol_clients.stomp12 import Stomp
 
 
 class StompDurable(Feature):
+    losses = (FLAGGED_FOR_OWN_TTLS,)
+
     def subscribe(self) -> Stomp:
         client = Stomp(self.broker, self.vhost)
         client.subscribe(f"/topic/{self.tag}.*", "inbox", durable="true",

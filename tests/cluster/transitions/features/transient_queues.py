@@ -1,13 +1,14 @@
 """A queue that is not durable."""
 
 from comparison import Loss
-from feature import MESSAGES, Feature, Observations
+from feature import FLAGGED_FOR_OWN_TTLS, MESSAGES, Feature, Observations
 
 
 class TransientQueues(Feature):
     losses = (Loss(["restart", "failover", "replaced_disk", "upgrade", "archived_log",
                     "archived_state"],
-                   "develop/queues.md#queues", "A transient queue is lost with its node."),)
+                   "develop/queues.md#queues", "A transient queue is lost with its node."),
+              FLAGGED_FOR_OWN_TTLS)
 
     def build(self) -> None:
         self.queue = self.unusual_name()
