@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "broker/queue_group/session/held_commands.h"
 #include "tests/unit/broker/queue_group/session/lost_host_fixture.h"
 
 namespace warren::queue_group {
