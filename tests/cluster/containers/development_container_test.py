@@ -11,7 +11,8 @@ import toolchains
 from tools import ROOT, Unavailable
 
 LIMITS = ("WARREN_BUILD_JOBS", "WARREN_TEST_JOBS")
-# What only the longer runs need. Debian's libstdc++ has no <print>.
+# Checks the toolchains that only the release shards need. The C++ program includes <print>, which
+# Debian's libstdc++ lacks, to show that GCC uses its own library.
 OTHER_TOOLS = r"""
 PYTHONPATH=tests/support build/venv/bin/python -Bc '
 import toolchains

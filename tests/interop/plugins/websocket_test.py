@@ -100,7 +100,7 @@ def test_a_clean_start_counts_from_its_upgrade(node: PluginNode) -> None:
     late.send_binary(connect[:-1])
     late.ping()
     assert late.recv_frame().opcode == ABNF.OPCODE_PONG
-    time.sleep(1)  # exceeds the margin of 250 ms
+    time.sleep(1)  # only time can age the CONNECT past the margin of 250 ms
     assert resume()
     late.send_binary(connect[-1:])
     assert late.recv() == b"\x20\x02\0\x03"  # CONNACK: server unavailable
