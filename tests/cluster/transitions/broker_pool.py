@@ -4,6 +4,7 @@ import contextlib
 import pathlib
 import shutil
 import tempfile
+import uuid
 
 import rabbitmq42
 import released
@@ -14,6 +15,7 @@ from port_blocks import reserve_ports
 from protocol_clients.content import PART_BYTES
 from running_broker import RABBITMQ, RELEASED, WARREN, Broker, api_path
 from stream_cluster import STREAM_OFFSET
+from warren_cluster import wait_until
 
 # With frequent snapshots, a node recovers from both a snapshot and the log behind it.
 SETTINGS = (SECRET, "mqtt.enabled = true", "stomp.enabled = true", "stream.enabled = true",
@@ -48,7 +50,20 @@ def emptied(rabbit: rabbitmq42.RabbitMQ) -> Broker:
                 broker.api.do("DELETE", api_path(listing, row["name"]))
     for row in broker.api.get("queues"):
         broker.api.do("DELETE", api_path("queues", row["vhost"], row["name"]))
+    await_statistics(broker)
     return broker
+
+
+def await_statistics(broker: Broker) -> None:
+    """RabbitMQ adds a deleted queue's last counts to any queue that has its name at the next
+    collection. A migration would take them for a reader."""
+    queue = api_path("queues", "/", str(uuid.uuid4()))
+    broker.api.do("PUT", queue, {"durable": True})
+    broker.api.do("POST", f"{queue}/get",
+                  {"count": 1, "ackmode": "ack_requeue_false", "encoding": "auto"})
+    wait_until(lambda: broker.api.get(queue).get("message_stats", {}).get("get_empty"),
+               interval=0.2, what="RabbitMQ to collect its statistics")
+    broker.api.do("DELETE", queue)
 
 
 class BrokerPool(contextlib.ExitStack):
