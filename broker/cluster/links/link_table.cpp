@@ -7,6 +7,7 @@ namespace warren::cluster {
 
 void LinkTable::on_sample(Sample sample, BootTime now) {
   own_ = std::move(sample);
+  if (late_at_ <= now - slow_for) late_at_.reset();
   std::erase_if(reports_, [&](const auto& one) { return now - one.second.at > report_lifetime; });
   std::erase_if(links_, [this](const auto& one) { return !own_.peers.contains(one.first); });
   for (const NodeId node : own_.peers)
@@ -38,15 +39,18 @@ void LinkTable::update(NodeId node, Link& link, BootTime now) const {
 
 // An outage is measured between two reports, so that an old report proves nothing.
 void LinkTable::on_report(LinkReport report, BootTime now) {
+  const NodeId from = report.node;
+  const LinkReport& witness = (reports_[from] = {std::move(report), now}).report;
   for (auto& [node, link] : links_) {
-    if (!link.is_lost() || !report.reached.contains(node)) continue;
+    if (!link.is_lost() || !witness.reached.contains(node)) continue;
+    // Lateness does not withdraw a verdict.
+    if (!link.is_down())
+      link.has_slow_end = late_at_ || (reports_.contains(node) && reports_[node].report.is_slow);
     const BootTime elapsed = link.outage ? now - link.witnessed_at : BootTime(0);
     link.witnessed_at = now;
     link.outage = link.outage.value_or(BootTime(0)) + elapsed;
-    if (!link.is_connecting) link.recent_outages += elapsed;
+    if (!link.is_excused()) link.recent_outages += elapsed;
   }
-  const NodeId from = report.node;
-  reports_[from] = {std::move(report), now};
 }
 
 bool LinkTable::wants_reports() const {
@@ -68,7 +72,8 @@ LinkReport LinkTable::report() const {
                     .has_lease = own_.has_lease,
                     .groups_led = own_.groups_led,
                     .groups_served = own_.is_drained ? 0 : groups_served(),
-                    .is_stranded = is_stranded_};
+                    .is_stranded = is_stranded_,
+                    .is_slow = late_at_.has_value()};
   for (const auto& [node, link] : links_)
     if (!link.is_lost()) report.reached.insert(node);
   return report;

@@ -25,14 +25,17 @@ struct LinkReport {
   std::uint32_t groups_led = 0;     // queue groups
   std::uint32_t groups_served = 0;  // those whose leaders it reaches; 0 if drained or without lease
   bool is_stranded = false;
+  bool is_slow = false;  // see LinkTable::on_late()
 };
 
 class LinkTable {
  public:
   // Longer than the 500 ms by which two nodes may differ in noticing that a third has failed.
   static constexpr Milliseconds patience{700};
-  // Added for a node that starts or returns, because its connections come up one after another.
-  static constexpr Milliseconds time_to_connect{2000};
+  // Added for a node that is slow, and for one that starts or returns, because its connections come
+  // up one after another.
+  static constexpr Milliseconds allowance{2000};
+  static constexpr Milliseconds slow_for{5000};
   // A link stays bad until it has worked for this long.
   static constexpr Milliseconds probation{20'000};
   static constexpr Milliseconds time_to_reply{500}, report_lifetime{1200};
@@ -52,6 +55,9 @@ class LinkTable {
   // Call at least twice a second. If wants_reports(), exchange reports before the next call.
   void on_sample(Sample sample, BootTime now);
   void on_report(LinkReport report, BootTime now);
+  // Call if this node runs late enough to miss a keepalive. Its idle links then seem lost for
+  // moments while its busy links work, so such moments are not added up for `slow_for`.
+  void on_late(BootTime now) { late_at_ = now; }
 
   bool wants_reports() const;
   // True while a verdict is near, and samples should be more frequent.
@@ -67,6 +73,7 @@ class LinkTable {
   struct Link {
     BootTime lost_since = never;  // in either direction, by the samples
     bool is_connecting = true;
+    bool has_slow_end = false;
     // The last time that it was lost while another node reached its other end.
     BootTime witnessed_at{};
     std::optional<BootTime> outage{};  // for how long that has been so; nullopt: it is not so
@@ -74,8 +81,9 @@ class LinkTable {
 
     bool is_lost() const { return lost_since != never; }
     bool is_pending() const { return is_lost() && !is_down() && (outage || !is_connecting); }
+    bool is_excused() const { return is_connecting || has_slow_end; }
     bool is_down() const {
-      return outage >= patience + (is_connecting ? time_to_connect : Milliseconds(0));
+      return outage >= patience + (is_excused() ? allowance : Milliseconds(0));
     }
     bool is_bad() const { return is_down() || recent_outages >= patience; }
   };
@@ -93,6 +101,7 @@ class LinkTable {
   Sample own_;
   std::map<NodeId, Link> links_;
   std::map<NodeId, Received> reports_;
+  std::optional<BootTime> late_at_;  // nullopt once `slow_for` has passed
   bool is_stranded_ = false;
   BootTime differs_since_ = never;  // since when is_outdone() has differed from is_stranded_
 };

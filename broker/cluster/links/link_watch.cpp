@@ -15,6 +15,8 @@ namespace {
 
 // The first is that of the lease renewals, so that an idle node wakes once for both.
 constexpr Milliseconds calm_sample_period{500}, deciding_sample_period{100};
+// A keepalive that is this late makes its link seem lost.
+constexpr Milliseconds late_after{100};
 
 proto::LinkReport encode_links(const LinkReport& report) {
   proto::LinkReport out;
@@ -28,6 +30,7 @@ proto::LinkReport encode_links(const LinkReport& report) {
   out.set_groups_led(report.groups_led);
   out.set_groups_served(report.groups_served);
   out.set_is_stranded(report.is_stranded);
+  out.set_is_slow(report.is_slow);
   return out;
 }
 
@@ -37,7 +40,8 @@ LinkReport decode_links(const proto::LinkReport& in) {
                     .has_lease = in.has_lease(),
                     .groups_led = in.groups_led(),
                     .groups_served = in.groups_served(),
-                    .is_stranded = in.is_stranded()};
+                    .is_stranded = in.is_stranded(),
+                    .is_slow = in.is_slow()};
   for (const std::uint32_t node : in.missing())
     report.missing.emplace(node);
   for (const std::uint32_t node : in.reached())
@@ -81,7 +85,12 @@ LinkTable::Sample LinkWatch::take_sample() const {
   return sample;
 }
 
+void LinkWatch::check_lateness() {
+  if (reactor().now() - late_after > tick_due_) table_.on_late(reactor().now());
+}
+
 void LinkWatch::tick() {
+  check_lateness();
   const LinkTable::Sample sample = take_sample();
   table_.on_sample(sample, reactor().now());
   publish();
@@ -93,13 +102,15 @@ void LinkWatch::tick() {
           if (reply) reactor().post([this, report = decode_links(*reply)] { on_report(report); });
         });
   }
-  timer_.start(table_.is_deciding()
-                   ? deciding_sample_period
-                   : runtime::aligned_wait(calm_sample_period, reactor().wall_ms()),
-               [this] { tick(); });
+  const Milliseconds wait = table_.is_deciding()
+                                ? deciding_sample_period
+                                : runtime::aligned_wait(calm_sample_period, reactor().wall_ms());
+  tick_due_ = reactor().now() + wait;
+  timer_.start(wait, [this] { tick(); });
 }
 
 void LinkWatch::on_report(LinkReport report) {
+  check_lateness();
   table_.on_report(std::move(report), reactor().now());
   publish();
 }

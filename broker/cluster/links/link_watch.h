@@ -20,6 +20,7 @@ class LinkWatch {
  private:
   runtime::Scheduler& reactor() const { return lanes_.of(catalog_group_id).reactor(); }
   LinkTable::Sample take_sample() const;
+  void check_lateness();
   void tick();
   void on_report(LinkReport report);
   void publish();
@@ -29,6 +30,7 @@ class LinkWatch {
   peers::Wire& wire_;
   NodeStatus& node_status_;
   runtime::Timer timer_;
+  BootTime tick_due_ = never;
   LinkTable table_;
   LinkRanks ranks_;  // as the lanes have them
 };

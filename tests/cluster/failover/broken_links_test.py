@@ -6,6 +6,7 @@ import signal
 import threading
 import time
 import urllib.error
+from concurrent.futures import ThreadPoolExecutor
 
 import network
 import pika
@@ -250,6 +251,29 @@ def test_leadership_stays_away_from_an_unreliable_link(fault):
         finally:
             done.set()
             faults.join()
+
+
+def test_a_node_that_is_short_of_cpu_has_no_broken_link():
+    """Each stall is too short to silence its busy link, but delays a keepalive on its idle link."""
+    with running() as cluster, ThreadPoolExecutor() as pool:
+        declare_one_queue_at_each_node(cluster)
+        for node in (1, 3):
+            cluster.ctl(node, "drain")
+        wait_until(lambda: set(leaders(cluster, 2)) == {cluster.name_of(2)})
+        pid, end = cluster.status()[0]["pid"], time.monotonic() + 10
+
+        def keep_busy():
+            while time.monotonic() < end:
+                publish(cluster, 2, "at2", range(20))
+
+        load = pool.submit(keep_busy)
+        while not load.done():
+            os.kill(pid, signal.SIGSTOP)
+            time.sleep(0.4)
+            os.kill(pid, signal.SIGCONT)
+            time.sleep(0.02)
+        load.result()
+        assert [node for node in (1, 2, 3) if "is broken" in cluster.log(node)] == []
 
 
 def brokers_named_by(cluster, node):

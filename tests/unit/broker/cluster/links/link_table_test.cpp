@@ -40,7 +40,7 @@ class Mesh {
   }
 
   std::map<std::uint32_t, std::uint32_t> groups_led;
-  std::set<std::uint32_t> drained, without_lease;
+  std::set<std::uint32_t> drained, without_lease, late;
   int exchanges = 0;
 
  private:
@@ -52,6 +52,7 @@ class Mesh {
       if (other != node) sample.peers.insert(other);
       if (unheard_.contains({other, node})) sample.missing.insert(other);
     }
+    if (late.contains(node.value)) table.on_late(now_);
     table.on_sample(sample, now_);
     if (!table.wants_reports()) return;
     for (const NodeId other : sample.peers) {
@@ -111,7 +112,7 @@ TEST(LinkTable, ANodeThatFailsAndReturnsUnevenlyHasNoBadLink) {
   EXPECT_FALSE(mesh.at(1).is_deciding());
   mesh.mend();
   mesh.cut(1, 2);
-  mesh.run(LinkTable::time_to_connect);
+  mesh.run(LinkTable::allowance);
   EXPECT_TRUE(mesh.at(1).state().bad.empty());
   mesh.run(1500ms);
   EXPECT_EQ(mesh.at(1).state().bad, link_to(2, true));
@@ -132,6 +133,42 @@ TEST(LinkTable, ShortOutagesAddUpAndAreForgottenAfterTheProbation) {
   mesh.exchanges = 0;
   mesh.run(5s);
   EXPECT_EQ(mesh.exchanges, 0);
+}
+
+TEST(LinkTable, ShortOutagesDoNotAddUpWhileEitherEndIsSlow) {
+  for (const std::uint32_t slow : {1, 2}) {
+    Mesh mesh(3);
+    const auto stutter = [&mesh] {
+      for (int stall = 0; stall < 10; ++stall) {
+        mesh.mute(1, 2);
+        mesh.run(300ms);
+        mesh.mend();
+        mesh.run(300ms);
+      }
+    };
+    mesh.late = {slow};
+    stutter();
+    EXPECT_EQ(mesh.at(3).ranks(), LinkRanks()) << slow;
+    mesh.late.clear();
+    mesh.run(LinkTable::slow_for);
+    stutter();
+    EXPECT_EQ(mesh.at(2).state().bad, link_to(1, false)) << slow;
+  }
+}
+
+TEST(LinkTable, ASlowNodeFindsACutLaterButKeepsAnEarlierVerdict) {
+  Mesh slow(3), slowed(3);
+  slow.late = {1};
+  for (Mesh* mesh : {&slow, &slowed}) {
+    mesh->cut(1, 2);
+    mesh->run(1s);
+    mesh->late = {1};
+    mesh->run(1s);
+  }
+  EXPECT_TRUE(slow.at(1).state().bad.empty());
+  EXPECT_EQ(slowed.at(1).state().bad, link_to(2, true));
+  slow.run(1s);
+  EXPECT_EQ(slow.at(1).state().bad, link_to(2, true));
 }
 
 TEST(LinkTable, ALinkThatIsDownCountsForMoreThanOneOnProbation) {
