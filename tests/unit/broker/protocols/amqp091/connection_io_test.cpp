@@ -51,8 +51,10 @@ class FullOutput : public FrontendTest {
   template <typename Condition>
   static bool soon(Condition condition) {
     const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-    while (!condition())
+    while (!condition()) {
       if (std::chrono::steady_clock::now() > end) return false;
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));  // leaves the CPU to the reactor
+    }
     return true;
   }
 };

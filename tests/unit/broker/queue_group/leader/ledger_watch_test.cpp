@@ -91,7 +91,8 @@ TEST_F(LeaderLedgers, ALostDeadLetterIsInTheLogOnlyFromLevel6) {
 
 TEST_F(LeaderLedgers, OnlyTheCountsOfDeletedVhostsEnd) {
   raise_level();
-  const catalog::Snapshot& catalog = *fixture.snapshot();
+  const auto snapshot = fixture.snapshot();
+  const catalog::Snapshot& catalog = *snapshot;
   QueueTable queues;
   queues.count_ended(catalog::vhost_key(catalog, "/"), 5);
   queues.count_ended(VhostKey(catalog.index().value + 1), 5);  // newer than this catalog
